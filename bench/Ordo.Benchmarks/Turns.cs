@@ -33,13 +33,14 @@ internal static class Turns
         if (loads.Count > 1)
         {
             var others = loads.Skip(1).ToList();
-            var table = new TextTable(["callers", .. others.Select(other => $"{loads[0].Name} / {other.Name}")]);
+            var table = new TextTable(["callers", .. others.SelectMany(other => new[] { $"{loads[0].Name} / {other.Name}", "round by round" })]);
             for (var row = 0; row < loads[0].Rows.Count; row++)
             {
-                table.Add([NextBenchReport.Callers(loads[0].Rows[row].Plan), .. others.Select(other => $"{Ratios(loads[0], other).ElementAt(row):F2}")]);
+                table.Add([NextBenchReport.Callers(loads[0].Rows[row].Plan), .. others.SelectMany(other => new[] { $"{Ratios(loads[0], other).ElementAt(row):F2}", Spread(loads[0].Rounds[row], other.Rounds[row]) })]);
             }
 
             table.Write();
+            Console.Out.WriteLine("The fastest round of each; round by round: the median, and the quartiles.");
         }
 
         NextBenchReport.WriteChecked(loads[0]);
@@ -51,6 +52,14 @@ internal static class Turns
         ratios = Ratios(loads[0], loads[^1]),
         checkedIds = loads[0].CheckedIds,
     }));
+
+    /// <summary>Runs that follow each other share the noise of the machine, which the fastest of each need not.</summary>
+    private static string Spread(IReadOnlyList<LoadResult> runs, IReadOnlyList<LoadResult> than)
+    {
+        var ratios = runs.Zip(than, (one, other) => one.PerSecond / other.PerSecond).Order().ToList();
+        var median = (ratios[(ratios.Count - 1) / 2] + ratios[ratios.Count / 2]) / 2;
+        return $"{median:F2} ({ratios[ratios.Count / 4]:F2} to {ratios[^(1 + (ratios.Count / 4))]:F2})";
+    }
 
     /// <summary>How many times as fast as another load one is, for each plan.</summary>
     private static IEnumerable<double> Ratios(BestRuns load, BestRuns than) =>

@@ -24,7 +24,7 @@ internal sealed record BenchOptions(IReadOnlyList<int> Callers, TimeSpan Time, T
 /// <summary>The runs of one load: of each plan the fastest counts, and the ids of every run are checked.</summary>
 internal sealed class BestRuns(string name, ILoad load, int count)
 {
-    private readonly List<LoadResult> _rows = [];
+    private readonly List<List<LoadResult>> _rounds = [];
     private readonly List<string> _faults = [];
 
     public string Name => name;
@@ -32,7 +32,10 @@ internal sealed class BestRuns(string name, ILoad load, int count)
     /// <summary>How many ids a request asks for.</summary>
     public int Count => count;
 
-    public IReadOnlyList<LoadResult> Rows => _rows;
+    /// <summary>All rounds of each plan.</summary>
+    public IReadOnlyList<IReadOnlyList<LoadResult>> Rounds => _rounds;
+
+    public IReadOnlyList<LoadResult> Rows => [.. _rounds.Select(rounds => rounds.MaxBy(run => run.PerSecond)!)];
 
     /// <summary>How many ids were checked, those of warm-ups included.</summary>
     public long CheckedIds { get; private set; }
@@ -81,11 +84,9 @@ internal sealed class BestRuns(string name, ILoad load, int count)
 
         if (round == 1)
         {
-            _rows.Add(result);
+            _rounds.Add([]);
         }
-        else if (result.PerSecond > _rows[^1].PerSecond)
-        {
-            _rows[^1] = result;
-        }
+
+        _rounds[^1].Add(result);
     }
 }

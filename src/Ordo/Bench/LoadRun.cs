@@ -44,6 +44,7 @@ internal sealed class LoadRun(ILoad load, Recorder recorder, TimeProvider clock)
     public static async Task<LoadResult> RunAsync(ILoad load, LoadPlan plan, int step, Recorder recorder, TimeProvider clock, CancellationToken stop)
     {
         var leader = await load.LeaderAsync(stop);
+        load.Costs(); // The first look has members compile for a second, which belongs into the warm-up.
         recorder.Clear();
         load.Begin();
         var run = new LoadRun(load, recorder, clock);
