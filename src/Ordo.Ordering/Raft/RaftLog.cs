@@ -145,7 +145,8 @@ public sealed class RaftLog
 
         if (_slice.Length != count || _slice[0].Index != from)
         {
-            _slice = _entries.GetRange(start, count).ToArray();
+            _slice = new Entry[count];
+            _entries.CopyTo(start, _slice, 0, count);
         }
 
         return _slice;
