@@ -1,391 +1,384 @@
-using System.Diagnostics;
-using System.Globalization;
-using System.Text;
-using Google.Protobuf;
 using Grpc.Core;
+using Microsoft.Extensions.Logging;
 using Ordo.Machine;
 using Ordo.Node;
 using Ordo.Node.Hosting;
 using Ordo.Ordering;
 using Ordo.Ordering.Raft;
-using Ordo.Storage;
 
 namespace Ordo.Carriers.Etcd;
 
-/// <summary>
-/// The way to etcd and back for one <see cref="EtcdLeader"/>: it stores batches, watches the log, and asks what is the newest.
-/// </summary>
+/// <summary>The way to etcd and back for one <see cref="EtcdLeader"/>: it stores batches, follows the log, and confirms reads.</summary>
 /// <remarks>docs/FORMATS.md says what stands below the prefix.</remarks>
 public sealed partial class EtcdCarrier : ICarrier
 {
-    private const string KnownFile = "etcd"; // Beside the member's snapshots: the newest batch that it had, so that an etcd that was set back is known after a restart.
-    private static readonly TimeSpan BeatEvery = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan TendEvery = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan SaveLimit = TimeSpan.FromSeconds(30); // A disk that is full saves nothing.
-    private static readonly TimeSpan PageLimit = TimeSpan.FromMinutes(1); // etcd looks at the whole log for each.
+    private const string OverQuota =
+        "etcd has used up its room (--quota-backend-bytes). Make some with 'etcdctl compact', 'defrag' and 'alarm disarm', and have it forget its history by itself: --auto-compaction-retention=5m.";
 
-    private readonly Lock _gate = new();
-    private readonly Lock _file = new();
+    internal static readonly TimeSpan TendEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan BeatEvery = TimeSpan.FromMilliseconds(100);
+
     private readonly EtcdOptions _options;
     private readonly CarrierMember _member;
-    private readonly EtcdLeader _leader;
+    private readonly LeaderGate _gate;
     private readonly EtcdConnection _etcd;
-    private readonly CancellationTokenSource _stop = new();
+    private readonly EtcdKeys _keys;
+    private readonly Enrollment _enrollment;
+    private readonly Presence _presence;
+    private readonly SnapshotExchange _snapshots;
+    private readonly Trimming _trimming;
+    private readonly CancellationTokenSource _stop = new(); // Nothing more is asked of etcd.
     private readonly SemaphoreSlim _reads = new(0);
-    private readonly SemaphoreSlim _snapshots = new(0); // The member has more of one.
-    private readonly TaskCompletionSource _caughtUp = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Timer _pump;
     private readonly Task _running;
-    private long _known; // The newest batch in the file.
-    private Task _storing = Task.CompletedTask;
-    private bool _isStoring;
-    private string? _problem;
+    private volatile TaskCompletionSource _follows = new(TaskCreationOptions.RunContinuationsAsynchronously); // The member has the log.
+    private string? _waitsFor; // Why it has not.
+    private string? _noRoom;
+    private string? _notStored;
+    private string? _failure;
+    private Task _chores = Task.CompletedTask;
 
-    private EtcdCarrier(EtcdOptions options, CarrierMember member)
+    private EtcdCarrier(EtcdOptions options, bool bootstrap, CarrierMember member)
     {
         (_options, _member) = (options, member);
-        _leader = new EtcdLeader(member.Greeting.From, member.Boot, member.Index, member.At, member.AgeMs, Now);
-        _etcd = new EtcdConnection(options, member.Log);
+        _gate = new LeaderGate(new EtcdLeader(member.Greeting.From, member.Recovered), member.Post);
+        _etcd = new EtcdConnection(options, member.Log, _stop.Token);
+        _keys = new EtcdKeys(_etcd, options.Prefix);
+        _enrollment = new Enrollment(_keys, member);
+        _presence = new Presence(_etcd, _keys, member);
+        _snapshots = new SnapshotExchange(_keys, _gate, member);
+        _trimming = new Trimming(_keys, member);
         _pump = new Timer(_ => Pump());
         member.Post(new GreetedInput(member.Greeting with { From = Formation.Carrier, Level = int.MaxValue })); // etcd does not care what it orders.
-        _running = Task.WhenAll(Guard(() => Task.Run(WatchAsync)), Guard(() => Task.Run(ReadAsync)), Guard(() => Task.Run(BeatAsync)), Guard(() => Task.Run(TendAsync)));
+        _running = Task.WhenAll(new[] { () => FollowAsync(bootstrap), ConfirmAsync, BeatAsync, TendAsync }.Select(work => GuardAsync(Task.Run(work))));
     }
 
     /// <summary>Gives what connects a member to etcd once it has read its directory.</summary>
-    public static Func<CarrierMember, ICarrier> To(EtcdOptions options) => member => new EtcdCarrier(options, member);
+    /// <param name="bootstrap">Whether it may begin a cluster where there is none.</param>
+    public static Func<CarrierMember, ICarrier> To(EtcdOptions options, bool bootstrap) => member => new EtcdCarrier(options, bootstrap, member);
 
     /// <inheritdoc/>
-    public string Name => $"etcd at {string.Join(", ", _options.Servers)}";
+    public string Name => _etcd.Name;
 
-    private string Own => _member.Greeting.From.ToString();
-
-    private static Instant Now => new((long)Stopwatch.GetElapsedTime(0).TotalMicroseconds);
+    /// <inheritdoc/>
+    public string? Refuses(MemberInput request) => request switch
+    {
+        SubmitInput => _failure ?? _etcd.Silence ?? _waitsFor ?? _noRoom ?? _notStored,
+        ReadInput { Local: false } => _failure ?? _etcd.Silence ?? _waitsFor,
+        _ => null,
+    };
 
     /// <inheritdoc/>
     public void Send(PeerMessage message)
     {
-        lock (_gate)
+        _gate.Tell(leader => leader.Receive(message));
+        switch (message)
         {
-            _leader.Receive(message);
-            Tell();
-        }
-
-        if (message is ReadIndexRequest)
-        {
-            Wake(_reads);
-        }
-        else if (message is ForwardedCommands)
-        {
-            Pump(); // In this thread: no other one must wake up first.
-        }
-        else if (message is SnapshotProgress or AppendAccepted)
-        {
-            Wake(_snapshots);
+            case ForwardedCommands: Pump(); break; // In this thread: no other one must wake up first.
+            case ReadIndexRequest when _reads.CurrentCount == 0: _reads.Release(); break;
+            case MemberStatus status: _presence.Status = status; break;
         }
     }
 
     /// <inheritdoc/>
-    public void Saved(LogIndex index)
-    {
-        lock (_gate)
-        {
-            _leader.Saved(index);
-        }
-
-        Wake(_snapshots);
-    }
+    public void Saved(LogIndex index) => _gate.Tell(leader => leader.Saved(index));
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await _pump.DisposeAsync();
+        _gate.Close();
         await _running;
-        await _storing;
-        await _lending;
-        Remember();
+        await _chores;
+        await _pump.DisposeAsync();
         _etcd.Dispose();
+        _enrollment.Remember(_gate.Ask(leader => leader.Newest));
     }
 
     /// <summary>Sends the next batch, unless one is under way, or its commands gather for a moment.</summary>
     private void Pump()
     {
-        (string, byte[]) batch;
-        lock (_gate)
+        var now = LeaderGate.Now;
+        var (batch, heldUntil) = _gate.Ask(leader => (leader.TakeBatch(now), leader.HeldUntil));
+        if (batch is var (name, value))
         {
-            if (_isStoring || !_caughtUp.Task.IsCompleted || _stop.IsCancellationRequested)
-            {
-                return;
-            }
-
-            if (_leader.TakeBatch(Now) is not { } next)
-            {
-                if (_leader.HeldUntil < Instant.Forever)
-                {
-                    _pump.Change(TimeSpan.FromMilliseconds(Math.Max(1, (_leader.HeldUntil - Now).TotalMilliseconds)), Timeout.InfiniteTimeSpan);
-                }
-
-                return;
-            }
-
-            (_isStoring, batch) = (true, next);
+            _ = GuardAsync(StoreAsync(name, value));
         }
-
-        _storing = Guard(() => StoreAsync(batch));
+        else if (heldUntil < Instant.Forever)
+        {
+            _pump.Change((int)(heldUntil - now).TotalMilliseconds + 1, Timeout.Infinite);
+        }
     }
 
-    /// <summary>Puts one batch until its outcome is known: its key makes sure that it is stored once.</summary>
-    private async Task StoreAsync((string Name, byte[] Value) batch)
+    /// <summary>Puts one batch until etcd has it.</summary>
+    private async Task StoreAsync(string name, ReadOnlyMemory<byte> value)
     {
-        var key = Key($"log/{batch.Name}");
-        var put = IfNew(key, Put(key, UnsafeByteOperations.UnsafeWrap(batch.Value)), Put(Key($"last/{Own}"), ByteString.Empty));
-        while (true)
+        for (var store = _keys.CreateAsync(name, value); ; store = _keys.WriteIfAsync(_keys.Absent(name), _keys.Put(name, value)))
         {
             try
             {
-                await CallAsync(put);
+                await store;
                 break;
             }
-            catch (RpcException failure) when (!_stop.IsCancellationRequested)
+            catch (RpcException refusal)
             {
-                lock (_gate)
-                {
-                    _leader.Refuse(_problem = $"etcd takes nothing: {failure.Status.Detail}.");
-                }
-
+                Change(ref _notStored, Explain(refusal));
                 await Task.Delay(TendEvery, _stop.Token);
             }
         }
 
-        lock (_gate)
-        {
-            (_isStoring, _problem) = (false, null);
-        }
-
+        _notStored = null;
+        _gate.Tell(leader => leader.Stored());
         Pump();
     }
 
-    /// <summary>Every batch was put together with its member's last key: the newest of those says which batch is the newest.</summary>
-    private async Task ReadAsync()
+    /// <summary>Asks for the batches that the member lacks: reads wait until it has those.</summary>
+    private async Task ConfirmAsync()
     {
         while (true)
         {
             await _reads.WaitAsync(_stop.Token);
-            List<long> reads;
-            lock (_gate)
+            if (_gate.Ask(leader => (leader.TakeReads(), leader.Lacking())) is ({ Count: > 0 } reads, var lacking))
             {
-                reads = _leader.TakeReads();
-            }
-
-            if (reads.Count > 0)
-            {
-                var last = await RangeAsync("last/");
-                lock (_gate)
-                {
-                    _leader.Confirm(last.Kvs.Select(key => key.ModRevision).DefaultIfEmpty().Max(), reads);
-                    Tell();
-                }
+                var found = await _keys.ReadAsync(lacking, "floor");
+                _gate.Tell(leader => leader.Confirm(found, reads));
             }
         }
     }
 
-    /// <summary>Gives the member the log from where it stands: first what is there, then what comes.</summary>
-    private async Task WatchAsync()
-    {
-        await RegisterAsync();
-        while (true)
-        {
-            var server = _etcd.Server;
-            try
-            {
-                var next = await CatchUpAsync();
-                _caughtUp.TrySetResult();
-                Pump();
-                await _etcd.FollowLeaderAsync(_stop.Token);
-                server = _etcd.Server;
-                using var watch = new Watch.WatchClient(_etcd.Channel).Watch(await _etcd.OptionsAsync(limit: null, _stop.Token));
-                await watch.RequestStream.WriteAsync(new WatchRequest { CreateRequest = new WatchCreateRequest { Key = Key("log/"), RangeEnd = Key("log0"), StartRevision = next } });
-                while (await watch.ResponseStream.MoveNext(_stop.Token) && !watch.ResponseStream.Current.Canceled)
-                {
-                    Deliver(watch.ResponseStream.Current.Events.Where(change => change.Type == 0).Select(change => change.Kv));
-                }
-            }
-            catch (RpcException failure) when (!_stop.IsCancellationRequested)
-            {
-                await _etcd.FailedAsync(failure, server, _stop.Token);
-            }
-        }
-    }
-
-    /// <summary>
-    /// Delivers all that is behind the newest batch that the member has, which must be there. Gives the revision from which to watch.
-    /// </summary>
-    private async Task<long> CatchUpAsync()
-    {
-        var have = _leader.Revision;
-        var from = have;
-        RangeResponse log;
-        var revision = 0L;
-        do
-        {
-            var page = new RangeRequest { Key = Key("log/"), RangeEnd = Key("log0"), MinCreateRevision = from, Revision = revision, SortOrder = 1, SortTarget = 2, Limit = 1000 };
-            log = await _etcd.CallAsync((etcd, call) => new KV.KVClient(etcd).RangeAsync(page, call), _stop.Token, PageLimit);
-            if (revision == 0)
-            {
-                revision = log.Header.Revision;
-                if (await IsCutAsync(have))
-                {
-                    await BorrowAsync();
-                    return await CatchUpAsync();
-                }
-
-                await EnsureWholeAsync(have, log.Kvs.FirstOrDefault());
-            }
-
-            Deliver(log.Kvs);
-            from = log.Kvs.LastOrDefault()?.CreateRevision + 1 ?? from;
-        }
-        while (log.More);
-        return revision + 1;
-    }
-
-    /// <summary>Whether the log begins after what the member has: it comes late, or was away for long.</summary>
-    private async Task<bool> IsCutAsync(long have) => (await RangeAsync("floor")).Kvs is [var floor] && have < ValueOf(floor);
-
-    /// <summary>What the member had last must still be there, and the same.</summary>
-    private async Task EnsureWholeAsync(long have, KeyValue? first)
-    {
-        if (have > Restored && !(first is not null && _leader.IsNewest(NameOf(first), first.CreateRevision, first.Value.Memory, _member.Applied)))
-        {
-            await SaveAsync(); // The next start must know it, too.
-            throw SetBack(have);
-        }
-    }
-
-    /// <summary>What the members have is the newest that is left: each saves it before it stops.</summary>
-    private async Task SaveAsync()
-    {
-        Remember();
-        _member.Post(new SnapshotDueInput());
-        while (_leader.HasUnsaved && await _snapshots.WaitAsync(SaveLimit, _stop.Token))
-        {
-        }
-    }
-
-    private MemberInvariantException SetBack(long revision) => new(
-        $"etcd does not hold the newest commands any more that this member has applied (revision {revision}): it was set back to an older snapshot, or somebody removed keys below '{_options.Prefix}'. Nothing is lost of what this member has in its directory. How to go on with that: 'On an etcd' in docs/OPERATIONS.md.");
-
-    private void Deliver(IEnumerable<KeyValue> batches)
-    {
-        lock (_gate)
-        {
-            foreach (var batch in batches)
-            {
-                var name = NameOf(batch);
-                _leader.Deliver(name, batch.CreateRevision, batch.Value.Memory);
-            }
-
-            Tell();
-        }
-
-        Pump(); // Callers who were answered come back, and the next batch may have waited for them.
-    }
-
-    private string NameOf(KeyValue batch) => batch.Key.ToStringUtf8()[(_options.Prefix.Length + "log/".Length)..];
-
-    /// <summary>Notes the newest batch that the member has, once it has more than is noted.</summary>
-    private void Remember()
-    {
-        (long, string) newest;
-        lock (_gate)
-        {
-            newest = (_leader.Revision, _leader.Newest ?? "");
-        }
-
-        lock (_file)
-        {
-            if (newest.Item2.Length > 0 && newest.Item1 > _known)
-            {
-                SmallFile.Save(_member.Disk, KnownFile, Encoding.UTF8.GetBytes($"{newest.Item1} {newest.Item2}"));
-                _known = newest.Item1;
-            }
-        }
-    }
-
-    /// <summary>A majority of etcd answers: as long as it does, the member has a leader.</summary>
+    /// <summary>As long as a majority of etcd answers, the member has a leader.</summary>
     private async Task BeatAsync()
     {
         while (true)
         {
-            await RangeAsync("floor");
-            lock (_gate)
+            await _follows.Task.WaitAsync(_stop.Token);
+            if (_etcd.Silence is null)
             {
-                _leader.Beat();
-                Tell();
+                _gate.Tell(leader => leader.Beat());
             }
 
             await Task.Delay(BeatEvery, _stop.Token);
         }
     }
 
-    private Task<TxnResponse> CallAsync(TxnRequest request) => _etcd.CallAsync((etcd, call) => new KV.KVClient(etcd).TxnAsync(request, call), _stop.Token);
-
-    /// <summary>Reads a key, or all below one that ends with a stroke, as they are now on a majority.</summary>
-    private Task<RangeResponse> RangeAsync(string name)
+    /// <summary>Gives the member the log from where it stands: first what is there, then what comes.</summary>
+    private async Task FollowAsync(bool bootstrap)
     {
-        var request = new RangeRequest { Key = Key(name), RangeEnd = name.EndsWith('/') ? Key($"{name[..^1]}0") : ByteString.Empty };
-        return _etcd.CallAsync((etcd, call) => new KV.KVClient(etcd).RangeAsync(request, call), _stop.Token);
+        while (!await _enrollment.TryEnterAsync(_gate.Ask(leader => leader.Revision), bootstrap))
+        {
+            Change(ref _waitsFor, $"Below '{_keys.Prefix}' in etcd there is no cluster, and this member waits for one. See whether etcd:prefix is right; to begin a new cluster, start a member once with --bootstrap.");
+            await Task.Delay(TendEvery, _stop.Token);
+        }
+
+        _waitsFor = null;
+        await _snapshots.BeginAsync();
+        for (var goesOn = false; ;)
+        {
+            var reached = goesOn && _gate.Ask(leader => leader.Newest) is { } newest ? newest.Created : await CatchUpAsync();
+            goesOn = reached is { } revision && await WatchAsync(revision + 1);
+        }
     }
 
-    private static TxnRequest IfNew(ByteString key, params ReadOnlySpan<RequestOp> puts)
+    /// <summary>Delivers what is put from a revision on. True when only the connection has ended, false when the history has.</summary>
+    private async Task<bool> WatchAsync(long from)
     {
-        var request = new TxnRequest { Compare = { new Compare { Target = 1, Key = key, CreateRevision = 0 } } };
-        request.Success.Add(puts.ToArray());
-        return request;
+        await foreach (var news in _etcd.WatchAsync(_keys.LogFrom(from)))
+        {
+            if (news.Canceled || (news.Created && !await IsWholeAsync()))
+            {
+                await Task.Delay(BeatEvery, _stop.Token);
+                return false;
+            }
+
+            Deliver(news.Events.Select(put => _keys.Stored(put.Kv)));
+            _follows.TrySetResult();
+        }
+
+        return true;
     }
 
-    private static RequestOp Put(ByteString key, ByteString value) => new() { RequestPut = new PutRequest { Key = key, Value = value } };
+    /// <summary>Whether etcd still holds what the member has last seen there. It is asked behind the watch, which a restore ends.</summary>
+    private async Task<bool> IsWholeAsync()
+    {
+        var (newest, awaited) = _gate.Ask(leader => (leader.Newest, leader.Awaited));
+        var found = await _keys.ReadAsync(new[] { "lost", newest?.Name, awaited }.OfType<string>());
+        _enrollment.EnsureNotLost(found);
+        return (newest is null || found[newest.Name]?.Created == newest.Created) && (awaited is null || found[awaited] is not null);
+    }
 
-    private static ByteString Number(long value) => ByteString.CopyFromUtf8(value.ToString(CultureInfo.InvariantCulture));
+    /// <summary>Delivers the log from the member's newest batch on. Gives up to which revision; null when it is to be done again.</summary>
+    private async Task<long?> CatchUpAsync()
+    {
+        var (have, awaited) = _gate.Ask(leader => (leader.Revision, leader.Awaited));
+        var found = await _keys.ReadAsync("floor", "lost");
+        _enrollment.EnsureNotLost(found);
+        if (have < found.Floor)
+        {
+            _follows = _follows.Task.IsCompleted ? new(TaskCreationOptions.RunContinuationsAsynchronously) : _follows;
+            Change(ref _waitsFor, "This member lacks what the log in etcd has let go: it waits for the state of another member, which must run.");
+            await _snapshots.BorrowAsync(_stop.Token);
+            _waitsFor = null;
+            return null;
+        }
 
-    private static long ValueOf(KeyValue number) => long.Parse(number.Value.ToStringUtf8(), CultureInfo.InvariantCulture);
+        List<StoredKey> log = [];
+        try
+        {
+            await foreach (var page in _keys.LogAsync(found.Revision))
+            {
+                log.AddRange(page.Where(batch => batch.Created >= have));
+            }
+        }
+        catch (RpcException failure) when (failure.StatusCode == StatusCode.OutOfRange)
+        {
+            return null; // Somebody has compacted between two pages.
+        }
 
-    private async Task Guard(Func<Task> work)
+        log.Sort((one, other) => one.Created.CompareTo(other.Created));
+        if (!_gate.Ask(leader => leader.GoesOnWith(log.FirstOrDefault())) || (awaited is not null && !log.Exists(batch => batch.Name == awaited)))
+        {
+            throw await _enrollment.SetBackAsync();
+        }
+
+        Deliver(log);
+        return found.Revision;
+    }
+
+    private void Deliver(IEnumerable<StoredKey> batches)
+    {
+        _gate.Tell(leader => leader.Deliver(batches, LeaderGate.Now));
+        Pump(); // The next batch may have waited for these.
+    }
+
+    /// <summary>Looks each second after all besides the order: the other members, the age, the room in etcd, and the old log.</summary>
+    private async Task TendAsync()
+    {
+        using var timer = new PeriodicTimer(TendEvery);
+        do
+        {
+            await _follows.Task.WaitAsync(_stop.Token);
+            await UnlessFullAsync(TendOnceAsync());
+            if (_gate.Ask(leader => leader.Newest) is var newest && _enrollment.IsNews(newest))
+            {
+                // In a thread of its own: the pool may have one only, and commands would wait for this flush.
+                await Task.Factory.StartNew(() => _enrollment.Remember(newest), _stop.Token, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            }
+        }
+        while (await timer.WaitForNextTickAsync(_stop.Token));
+    }
+
+    private async Task TendOnceAsync()
+    {
+        var (askedAt, hasTime) = (LeaderGate.Now, _chores.IsCompleted); // What is read next shows all that chores did before.
+        var found = await _keys.ReadAsync("age", "clock", "covered/", "floor", "lost", "members/", "status/", "wanted/");
+        _enrollment.EnsureNotLost(found);
+        var clock = found["clock"] ?? throw await _enrollment.SetBackAsync();
+        _gate.Tell(leader => leader.Age.Hear(clock.Number, askedAt, LeaderGate.Now));
+        Pump();
+        _presence.Hear(found);
+        var room = await RoomAsync();
+        if (await _presence.ShowAsync(found))
+        {
+            await AdvanceAsync(clock);
+            _chores = hasTime ? GuardAsync(UnlessFullAsync(Task.WhenAll(_snapshots.LendAsync(found, room), _trimming.TrimAsync(found)))) : _chores;
+        }
+
+        await _trimming.TellAsync(found, _gate.Ask(leader => leader.Covered));
+    }
+
+    /// <summary>Makes the cluster older.</summary>
+    private async Task AdvanceAsync(StoredKey clock)
+    {
+        var now = LeaderGate.Now;
+        if (_gate.Ask(leader => leader.Age.At(now)) is { } age && await _keys.WriteIfAsync(_keys.Unchanged(clock), _keys.Put(clock.Name, age)))
+        {
+            _gate.Tell(leader => leader.Age.Hear(age, now, now));
+        }
+    }
+
+    /// <summary>How many bytes etcd may still take. Without any, commands are refused.</summary>
+    private async Task<long> RoomAsync()
+    {
+        var status = await _etcd.StatusAsync();
+        var room = _options.MostBytes - status.DbSizeInUse;
+        Change(ref _noRoom, status.Errors.Any(alarm => alarm.Contains("NOSPACE", StringComparison.Ordinal)) ? OverQuota
+            : room < 0 ? $"etcd holds more than the {_options.MostBytes >> 20} MiB up to which Ordo writes (etcd:maxBytes). Have etcd forget its history: --auto-compaction-retention=5m."
+            : null);
+        if (room < 0 && _gate.Ask(leader => leader.HasUnsaved))
+        {
+            _member.Post(new SnapshotDueInput()); // With a snapshot, what it covers can leave etcd.
+        }
+
+        return room;
+    }
+
+    private static async Task UnlessFullAsync(Task work)
     {
         try
         {
-            await work();
+            await work;
+        }
+        catch (RpcException failure) when (EtcdConnection.IsFull(failure))
+        {
+            // Callers are told why. This is done when there is room again.
+        }
+    }
+
+    /// <summary>Stops the member when some work fails. What it has applied may be the last copy, and is saved first.</summary>
+    private async Task GuardAsync(Task work)
+    {
+        try
+        {
+            await work;
         }
         catch (Exception) when (_stop.IsCancellationRequested)
         {
             // Asked to end.
         }
-        catch (RpcException refusal)
-        {
-            _member.Fail(new MemberInvariantException(
-                $"etcd refuses this member: {refusal.Status.Detail}. If it asks for a user, name one that may read and write below '{_options.Prefix}' (etcd:user)."));
-        }
 #pragma warning disable CA1031 // Whatever it is, it stops the member.
         catch (Exception failure)
 #pragma warning restore CA1031
         {
-            _member.Fail(failure);
+            var reason = failure is RpcException refusal ? new MemberInvariantException(Explain(refusal)) : failure;
+            if (Interlocked.CompareExchange(ref _failure, reason.Message, null) is null)
+            {
+                await _stop.CancelAsync();
+                await SaveAsync();
+                _member.Fail(reason);
+            }
         }
     }
 
-    private void Tell()
+    private async Task SaveAsync()
     {
-        _leader.Messages.ForEach(message => _member.Post(new PeerInput(Formation.Carrier, message)));
-        _leader.Messages.Clear();
-    }
-
-    private static void Wake(SemaphoreSlim waiting)
-    {
-        if (waiting.CurrentCount == 0)
+        // A snapshot that is under way, or entries that the member has not taken yet, make another one necessary.
+        while (_gate.Ask(leader => (leader.HasUnsaved, leader.Covered)) is (true, var covered))
         {
-            waiting.Release();
+            _member.Post(new SnapshotDueInput());
+            if (!await _gate.DiskAsync(leader => !leader.HasUnsaved || leader.Covered > covered))
+            {
+                return;
+            }
         }
     }
 
-    private ByteString Key(string name) => ByteString.CopyFromUtf8(_options.Prefix + name);
+    private string Explain(RpcException refusal) => refusal.Status.Detail switch
+    {
+        var detail when detail.Contains("space exceeded", StringComparison.Ordinal) => OverQuota,
+        var detail when detail.Contains("large", StringComparison.Ordinal) => $"etcd refuses this member: {detail}. Let it take 1.5 MiB, as it does by default (--max-request-bytes).",
+        var detail when refusal.StatusCode == StatusCode.Unimplemented => $"What answers is no {Name}: {detail.TrimEnd('.')}. Name the ports that etcd has for clients (etcd:servers).",
+        var detail => $"etcd refuses this member: {detail}. If it asks for a user, name one that may read and write below '{_keys.Prefix}' (etcd:user).",
+    };
+
+    /// <summary>Keeps why requests are refused, and tells it once.</summary>
+    private void Change(ref string? reason, string? next)
+    {
+        if (Interlocked.Exchange(ref reason, next) != next && next is not null)
+        {
+            LogRefuses(_member.Log, _member.Greeting.From.Value, next);
+        }
+    }
+
+    [LoggerMessage(EventId = 62, Level = LogLevel.Warning, Message = "Member {Member}: {Reason}")]
+    private static partial void LogRefuses(ILogger log, int member, string reason);
 }

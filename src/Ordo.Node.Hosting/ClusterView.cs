@@ -32,7 +32,7 @@ public sealed record ClusterView(int? Leader, long Term, IReadOnlyList<MemberRow
             _ when seat.IsAwaited => ("awaited", default),
             _ when id == view.Self => (NameOf(view.Role), view.AppliedIndex),
             _ when id == view.Leader => (NameOf(OrderRole.Leader), view.Others.GetValueOrDefault(id).Status?.Applied ?? default), // Whom it follows, it hears.
-            _ when !seat.IsToVote && view.Roster.Of(view.Self) is { IsToVote: false } => ("learner", default), // Learners do not hear each other.
+            _ when !seat.IsToVote && !view.Roster.IsCarried && view.Roster.Of(view.Self) is { IsToVote: false } => ("learner", default), // Learners do not hear each other.
             _ when !view.Others.ContainsKey(id) => ("unreachable", default),
             _ when view.Others[id].At < silent => ("unreachable", view.Others[id].Status.Applied),
             _ => (NameOf(RoleNow(view.Others[id].Status.Role)), view.Others[id].Status.Applied),

@@ -74,11 +74,9 @@ public sealed partial class MemberHost
         var member = new Member(MemberOptions(), storage.Recovered, (ulong)Random.Shared.NextInt64(), _clock.Read());
         var snapshots = new SnapshotWork(storage, log.ReleaseUpTo, Metrics, PostQuietly, Fail, _log, _turns.Token);
         await using var timer = new Timer(_ => PostQuietly(new WakeInput()));
-        var found = storage.Recovered.Order;
-        _snapshot.Saved = found.SnapshotIndex;
+        _snapshot.Saved = storage.Recovered.Order.SnapshotIndex;
         await using var carrier = _options.Carrier?.Invoke(new CarrierMember(
-            ((IPeerHost)this).HelloTo(Formation.Carrier), storage.Recovered.Start.Boot, found.SnapshotIndex, found.SnapshotTerm, storage.Recovered.State.TimeMs,
-            Enumerable.Range(1, MemberId.Max).ToDictionary(id => new MemberId(id), id => storage.Recovered.State.LastApplied(new MemberId(id))), storage.ReadSnapshot, _directory.Disk, PostQuietly, Fail, _log));
+            ((IPeerHost)this).HelloTo(Formation.Carrier), storage.Recovered, storage.ReadSnapshot, _directory.Disk, PostQuietly, Fail, _log));
         _carrier = carrier;
         try
         {
@@ -272,6 +270,10 @@ public sealed partial class MemberHost
                 break;
             case SnapshotDueInput when _draining:
                 _snapshot.Needed = member.AppliedIndex;
+                _inputs.Add(input);
+                break;
+            case GreetedInput greeted when _carrier is not null:
+                _links.Told(greeted.Hello);
                 _inputs.Add(input);
                 break;
             case PeerInput { Message: MemberStatus }:

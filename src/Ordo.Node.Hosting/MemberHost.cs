@@ -457,7 +457,8 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
         : new Failure(FailureKind.NotDone, ReasonNotRunning());
 
     /// <summary>Gives a request to the loop, or says why not.</summary>
-    private Failure? Offer(MemberInput request) => NotRunning() ?? (_inbox.Writer.TryWrite(request) ? null : (Failure?)NotTaken());
+    private Failure? Offer(MemberInput request) => NotRunning()
+        ?? (_carrier?.Refuses(request) is { } reason ? new Failure(FailureKind.NotDone, reason) : _inbox.Writer.TryWrite(request) ? null : (Failure?)NotTaken());
 
     /// <summary>The member has stopped meanwhile, or its inbox is full.</summary>
     private Failure NotTaken()

@@ -43,7 +43,7 @@ public sealed class Member
         _time = start;
         Notes = recovered.Notes;
         _members = new Reconfiguration(options.Raft.Self, RosterOf(recovered.State), options.IsSecure);
-        _comparison = new StateComparison { Members = Roster.Membership.Voters.Count };
+        _comparison = new StateComparison { Members = Roster.IsCarried ? Roster.Seats.Count - 1 : Roster.Membership.Voters.Count };
         Boot = recovered.Start.Boot;
         FlushedRecord = recovered.Start.Record;
         State = recovered.State;
@@ -269,7 +269,7 @@ public sealed class Member
 
         _others[from] = (status, Now);
         _members.Heard(from, Now);
-        if (seat.Votes)
+        if (seat.Votes || Roster.IsCarried)
         {
             _comparison.Hear(from, status.Applied, status.Hash, AppliedIndex, State);
         }

@@ -15,7 +15,7 @@ internal sealed class StateComparison
     private readonly HashSet<MemberId> _differ = [];
     private LogIndex _next = Never;
 
-    /// <summary>How many members vote, and so are heard here.</summary>
+    /// <summary>How many members are heard here: those who vote, or all where none does.</summary>
     public required int Members { get; set; }
 
     public void Hear(MemberId from, LogIndex applied, StateHash hash, LogIndex own, OrdoState state)

@@ -36,7 +36,7 @@ internal static class MemberOpening
         Bootstrap = options.Bootstrap,
         ClusterName = options.ClusterName,
         SettingPrefix = options.SettingPrefix,
-        Carrier = options.Order == "etcd" ? EtcdCarrier.To(options.Etcd) : null,
+        Carrier = options.Order == "etcd" ? EtcdCarrier.To(options.Etcd, options.Bootstrap) : null,
         Certificates = options.Certificate is { HasAuthority: true } certificate ? () => certificate.Current : null,
     };
 

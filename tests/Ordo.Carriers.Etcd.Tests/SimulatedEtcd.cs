@@ -11,11 +11,13 @@ internal sealed class SimulatedEtcd
 
     private readonly World _world;
     private readonly SeededRandom _random;
-    private readonly HashSet<string> _names = [];
+    private readonly Dictionary<string, StoredKey> _log = [];
+    private readonly List<StoredKey> _puts = []; // As a watch tells them: those that overwrite, too.
+    private readonly Dictionary<MemberId, MemberStatus> _statuses = [];
     private readonly Dictionary<MemberId, long> _covered = [];
     private Connection? _holder;
     private Instant _heldUntil;
-    private long _beginMs;
+    private long _clockMs;
     private Instant _silentUntil = new(0);
 
     public SimulatedEtcd(ulong seed, SeedProfile profile)
@@ -36,7 +38,8 @@ internal sealed class SimulatedEtcd
 
     private long Revision { get; set; } = 7;
 
-    private List<(long Revision, string Name, byte[] Value)> Batches { get; set; } = [];
+    /// <summary>How many puts arrived when their key had been written already.</summary>
+    public long Overwritten { get; private set; }
 
     /// <summary>Lets something reach etcd, and its answer come back. One of both may be lost, or there is no majority: then it is tried again.</summary>
     private void Ask(MemberProcess process, Func<Action> ask) => process.Later(_world.ClientDelay(), () =>
@@ -53,20 +56,26 @@ internal sealed class SimulatedEtcd
         }
     });
 
-    private void Put(string name, byte[] value)
+    private void Put(string name, ReadOnlyMemory<byte> value, bool ifAbsent)
     {
-        Revision += _random.Below(3); // Others write, too.
-        if (_names.Add(name))
+        Revision += 1 + _random.Below(3); // Others write, too.
+        var before = _log.GetValueOrDefault(name);
+        if (before is null || !ifAbsent)
         {
-            Batches.Add((++Revision, name, value));
+            _puts.Add(_log[name] = new StoredKey(name, before?.Created ?? Revision, Revision, value));
+            Overwritten += before is null ? 0 : 1;
         }
     }
+
+    private KeysRead Read(List<KeyRange> ranges) => new(
+        Revision, [.. _log.Values.Where(key => ranges.Exists(range => string.CompareOrdinal(range.From, key.Name) <= 0 && string.CompareOrdinal(key.Name, range.Before) < 0))]);
 
     /// <summary>Removes what all durable snapshots cover; a name that is gone is new again.</summary>
     private void Trim()
     {
         var floor = _world.Members.Min(member => _covered.GetValueOrDefault(member));
-        Trimmed += Batches.RemoveAll(batch => batch.Revision < floor && _names.Remove(batch.Name));
+        Trimmed += _puts.Where(put => put.Created < floor).Count(put => _log.Remove(put.Name));
+        _puts.RemoveAll(put => put.Created < floor);
     }
 
     /// <summary>The way of one member's process to etcd, as <see cref="EtcdCarrier"/> is in production.</summary>
@@ -78,19 +87,15 @@ internal sealed class SimulatedEtcd
         private readonly MemberProcess _process;
         private readonly EtcdLeader _leader;
         private readonly HashSet<Hello> _greeted = [];
-        private readonly Recovered _recovered;
-        private bool _hasCaughtUp;
-        private bool _isStoring;
         private long _read;
 
         public Connection(SimulatedEtcd etcd, MemberProcess process, Recovered recovered)
         {
-            (_etcd, _process, _recovered) = (etcd, process, recovered);
-            _leader = new EtcdLeader(process.Self, recovered.Start.Boot, recovered.Order.SnapshotIndex, recovered.Order.SnapshotTerm, recovered.State.TimeMs, process.Now);
+            (_etcd, _process) = (etcd, process);
+            _leader = new EtcdLeader(process.Self, recovered);
             _read = _leader.Revision - 1;
             process.Post(new GreetedInput(process.HelloTo(Formation.Carrier) with { From = Formation.Carrier, Level = int.MaxValue }));
             _etcd.Ask(process, Register);
-            Beat();
         }
 
         public void Send(PeerMessage message)
@@ -98,14 +103,20 @@ internal sealed class SimulatedEtcd
             _leader.Receive(message);
             Tell();
             Pump();
+            if (message is MemberStatus status)
+            {
+                _etcd._statuses[_process.Self] = status;
+            }
+
             if (_leader.TakeReads() is { Count: > 0 } reads)
             {
+                var lacking = _leader.Lacking();
                 _etcd.Ask(_process, () =>
                 {
-                    var newest = _etcd.Batches.LastOrDefault().Revision;
+                    var found = _etcd.Read(lacking);
                     return () =>
                     {
-                        _leader.Confirm(newest, reads);
+                        _leader.Confirm(found, reads);
                         Tell();
                     };
                 });
@@ -118,16 +129,15 @@ internal sealed class SimulatedEtcd
         private Action Register()
         {
             _etcd._covered[_process.Id] = _leader.Revision;
-            var first = _etcd.Batches.FirstOrDefault(batch => batch.Revision >= _leader.Revision);
-            var applied = _etcd._world.Members.ToDictionary(member => member, _recovered.State.LastApplied);
-            if (_leader.Revision > 0 && !_leader.IsNewest(first.Name, first.Revision, first.Value, applied))
+            _etcd._clockMs = _etcd._clockMs > 0 ? _etcd._clockMs : _process.Host.Clock.WallMs(_etcd._world.Events.Now);
+            if (!_leader.GoesOnWith(_etcd._puts.Find(put => put.Created >= _leader.Revision)))
             {
                 throw new Violation("EtcdIsWhole", $"M{_process.Id} does not find what it had last, at revision {_leader.Revision}");
             }
 
             return () =>
             {
-                _hasCaughtUp = true;
+                Beat();
                 Watch();
                 Tend();
             };
@@ -137,12 +147,9 @@ internal sealed class SimulatedEtcd
         private void Watch()
         {
             var most = _etcd._random.Chance(0.5) ? int.MaxValue : _etcd._random.Below(5);
-            foreach (var (revision, name, value) in _etcd.Batches.SkipWhile(batch => batch.Revision <= _read).Take(most).ToList())
-            {
-                _leader.Deliver(name, revision, value);
-                _read = revision;
-            }
-
+            var news = _etcd._puts.Skip(_etcd._puts.FindLastIndex(put => put.Changed <= _read) + 1).Take(most).ToList();
+            _leader.Deliver(news, _process.Now);
+            _read = news.LastOrDefault()?.Changed ?? _read;
             Tell();
             Pump();
             _process.Later(_etcd._random.Between(TimeSpan.FromMicroseconds(100), TimeSpan.FromMilliseconds(_etcd._random.Chance(0.02) ? 1000 : 5)), Watch);
@@ -150,24 +157,26 @@ internal sealed class SimulatedEtcd
 
         private void Pump()
         {
-            if (_isStoring || !_hasCaughtUp)
+            if (_leader.TakeBatch(_process.Now) is not var (name, value))
             {
                 return;
             }
 
-            if (_leader.TakeBatch(_process.Now) is var (name, value))
+            if (_etcd._random.Chance(0.05))
             {
-                _isStoring = true;
-                _etcd.Ask(_process, () =>
-                {
-                    _etcd.Put(name, value);
-                    return () =>
-                    {
-                        _isStoring = false;
-                        Pump();
-                    };
-                });
+                // The first try hangs somewhere, and may outlive the second, the key, and the process.
+                _etcd._world.Events.After(_etcd._random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(8)), () => _etcd.Put(name, value, ifAbsent: false));
             }
+
+            _etcd.Ask(_process, () =>
+            {
+                _etcd.Put(name, value, ifAbsent: true);
+                return () =>
+                {
+                    _leader.Stored();
+                    Pump();
+                };
+            });
         }
 
         private void Beat() => _etcd.Ask(_process, () => () =>
@@ -187,12 +196,22 @@ internal sealed class SimulatedEtcd
             }
 
             var holds = _etcd._holder == this;
-            _etcd._beginMs = _etcd._beginMs > 0 ? _etcd._beginMs : _process.Host.Clock.WallMs(now);
+            var (clockMs, askedAt) = (_etcd._clockMs, _process.Now);
             _etcd._covered[_process.Id] = Math.Max(_etcd._covered[_process.Id], _leader.Covered);
             _etcd.Trim();
             return () =>
             {
-                _leader.Hold(holds, _process.Now, _etcd._beginMs);
+                _leader.Age.Hear(clockMs, askedAt, _process.Now);
+                if (holds && _etcd._clockMs == clockMs && _leader.Age.At(_process.Now) is { } age)
+                {
+                    _leader.Age.Hear(_etcd._clockMs = age, _process.Now, _process.Now);
+                }
+
+                foreach (var (other, status) in _etcd._statuses.Where(other => other.Key != _process.Self))
+                {
+                    _process.Post(new PeerInput(other, status));
+                }
+
                 foreach (var other in _etcd._world.Hosts.Where(host => host.Id != _process.Id && host.Process is not null).Select(host => host.Process!.HelloTo(_process.Self)).Where(_greeted.Add))
                 {
                     _process.Post(new GreetedInput(other));

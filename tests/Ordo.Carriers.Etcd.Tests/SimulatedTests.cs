@@ -18,7 +18,7 @@ public sealed class SimulatedTests
     public void Whatever_happens_to_members_and_etcd_no_promise_is_broken()
     {
         var first = (ulong)RandomNumberGenerator.GetInt32(int.MaxValue);
-        var trimmed = 0L;
+        var (trimmed, overwritten) = (0L, 0L);
         for (var seed = first; seed < first + 30; seed++)
         {
             var profile = SeedProfile.Draw(new SeededRandom(seed), "anything") with { Theme = Theme, FormsByMeeting = false, FormsByName = false, BeginsOld = false };
@@ -26,8 +26,10 @@ public sealed class SimulatedTests
             var violation = Violation.In(etcd.World.Run);
             Assert.True(violation is null, $"seed {seed}: {violation}");
             trimmed += etcd.Trimmed;
+            overwritten += etcd.Overwritten;
         }
 
         Assert.True(trimmed > 1000, "Hardly anything left etcd.");
+        Assert.True(overwritten > 100, "Hardly any put came late.");
     }
 }

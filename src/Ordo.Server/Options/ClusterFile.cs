@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Microsoft.Extensions.Configuration;
+using Ordo.Carriers.Etcd;
 
 namespace Ordo.Server.Options;
 
@@ -71,8 +72,9 @@ internal sealed class ClusterFile
         using (var file = File.Create(fresh))
         {
             using var writer = new Utf8JsonWriter(file, new JsonWriterOptions { Indented = true });
-            var cluster = new { members = Members };
-            JsonSerializer.Serialize(writer, etcd is null ? new { cluster } : (object)new { cluster, order = "etcd", etcd = new { servers = etcd } }, JsonSerializerOptions.Web);
+            object content = etcd is null ? new { cluster = new { members = Members } }
+                : new { cluster = new { name = Guid.NewGuid(), members = Members }, order = "etcd", etcd = new { servers = etcd, prefix = new EtcdOptions([]).Prefix } }; // The name makes its id.
+            JsonSerializer.Serialize(writer, content, JsonSerializerOptions.Web);
             writer.Flush();
             file.WriteByte((byte)'\n');
             file.Flush(flushToDisk: true);

@@ -30,6 +30,9 @@ internal sealed class ServerConfiguration
     /// <summary>The members.</summary>
     public ClusterFile Cluster { get; }
 
+    /// <summary>The etcd that orders, as it is written; null when the members do that.</summary>
+    public string? EtcdServers => _root[Settings.EtcdServers.Key] is { Length: > 0 } servers ? servers : null;
+
     /// <summary>Reads the configuration of one member.</summary>
     /// <param name="path">The <c>ordo.json</c>; null for none.</param>
     /// <param name="commandLine">What the command line says, by key; it wins over everything else.</param>

@@ -16,6 +16,10 @@ internal sealed class ClusterFolder(string configPath, ClusterFile cluster, Stor
 
     public ClusterFile Cluster => cluster;
 
+    /// <summary>Whether its members may begin a cluster in etcd: not beside one that has a state, as after a restore.</summary>
+    public bool Bootstraps { get; } = EtcdOf(configPath) is not null && !cluster.Members.Select(member => ClusterFile.DataDirectory(configPath, member))
+        .Any(directory => Directory.Exists(directory) && Directory.EnumerateFiles(directory, "*.snap").Any());
+
     /// <summary>Opens the directory of a cluster; where there is none, a new one is formed, once (PROMISES 9).</summary>
     /// <param name="members">How many members; null for what is there, or 3.</param>
     /// <param name="basePort">The base of the ports; null for what is there, or 7400.</param>
@@ -62,9 +66,9 @@ internal sealed class ClusterFolder(string configPath, ClusterFile cluster, Stor
             }
 
             RefuseAnother(path, cluster, members, basePort, voters);
-            if (cluster is not null && etcd is not null)
+            if (cluster is not null && etcd is not null && etcd != EtcdOf(path))
             {
-                throw new CommandException($"'{path}' is a cluster already, which goes on with the order it has: leave --order and --etcd out, or give another --data.", CommandException.Usage);
+                throw new CommandException($"'{path}' is a cluster already, which goes on with the order it has: leave --order and --etcd out (etcd:servers can be changed in that file), or give another --data.", CommandException.Usage);
             }
 
             Ports.EnsureFree((cluster ?? New(members, basePort)).Members);
@@ -76,6 +80,8 @@ internal sealed class ClusterFolder(string configPath, ClusterFile cluster, Stor
             throw;
         }
     }
+
+    private static string? EtcdOf(string path) => ServerConfiguration.ReadFile(path).EtcdServers;
 
     private static ClusterFile New(int? members, int? basePort) => ClusterFile.Create(members ?? 3, basePort ?? ClusterFile.DefaultBasePort);
 

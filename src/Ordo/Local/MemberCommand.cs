@@ -5,11 +5,11 @@ using Ordo.Server.Options;
 namespace Ordo.Local;
 
 /// <summary>The command line that runs one member of a local cluster as a process of its own.</summary>
-internal sealed class MemberCommand(string configPath, int members)
+internal sealed class MemberCommand(string configPath, int members, bool bootstraps = false)
 {
     /// <summary>Starts the member as a child, whose output goes to standard error; a quiet one shows nothing.</summary>
     public ChildProcess Start(MemberEntry member, bool isQuiet) =>
-        ChildProcess.Start(Words(member), Console.Error.WriteLine, isQuiet, environment => ChildRuntime.Set(environment, members));
+        ChildProcess.Start(bootstraps ? [.. Words(member), "--bootstrap"] : Words(member), Console.Error.WriteLine, isQuiet, environment => ChildRuntime.Set(environment, members));
 
     /// <summary>The line that starts the member again, as it is typed in a shell.</summary>
     public string AsLine(MemberEntry member) => ChildProcess.Line([.. ProgramName.FullPath is { } path ? [path] : ChildProcess.Program, .. Words(member)]);
