@@ -2,7 +2,7 @@ using Ordo.Machine;
 
 namespace Ordo.Carriers.Etcd;
 
-/// <summary>When the next batch of a member leaves: a put costs etcd the same whatever is in it, so a crowd of callers shares one.</summary>
+/// <summary>When the next batch of a member leaves: a put costs etcd the same whatever it holds, so callers share one.</summary>
 /// <remarks>Callers who are answered tend to ask again. The next batch waits for as many as the last one held, and no longer than that
 /// one was under way: callers who do not come back cost the others one more put's time at most.</remarks>
 internal sealed class Gathering
