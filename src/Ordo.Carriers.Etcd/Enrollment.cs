@@ -17,9 +17,12 @@ internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
     private readonly Lock _file = new();
     private readonly Hello _own = member.Greeting;
     private readonly long _ageMs = member.Recovered.State.TimeMs;
+    private readonly long _boot = (long)member.Recovered.Start.Boot;
     private long _known;
 
     private string Directory => $"directories/{_own.From}";
+
+    private string Start => $"starts/{_own.From}";
 
     private string Mark => _own.Mark.ToString();
 
@@ -31,7 +34,7 @@ internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
         var known = SmallFile.TryLoad(member.Disk, KnownFile);
         var isRestored = revision == EtcdLeader.Restored;
         KeysRead found;
-        while ((found = await keys.ReadAsync(Directory, "members/", "lost"))[Directory] is null)
+        while ((found = await keys.ReadAsync(Directory, Start, "members/", "lost"))[Directory] is null)
         {
             if (known is not null)
             {
@@ -45,7 +48,9 @@ internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
             }
 
             EnsureSameCluster(others, isRestored);
-            RequestOp[] beginning = others.Count > 0 ? [] : [keys.Put("floor", revision)];
+
+            // A new cluster's age begins at the wall clock of whoever comes first, so that people can read times.
+            RequestOp[] beginning = others.Count > 0 ? [] : [keys.Put("floor", revision), keys.Put("clock", _ageMs > 0 ? _ageMs : TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds())];
             await keys.WriteIfAsync(keys.NotPutSince(KeyRange.Of("members/"), found.Revision), [keys.Put(Directory, Mark), Greeting(), .. beginning]);
         }
 
@@ -53,6 +58,12 @@ internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
         {
             throw new MemberInvariantException(
                 $"Below '{keys.Prefix}' in etcd another directory is member {_own.From}. Give each cluster a prefix of its own (etcd:prefix). If the directory of this member was lost, give the new one a number that no member had.");
+        }
+
+        if (found[Start]?.Number > _boot)
+        {
+            throw new MemberInvariantException(
+                $"This is an older copy of the directory of member {_own.From}, which has been started since. Put the newest one back; if it is lost, give a new one a number that no member had.");
         }
 
         EnsureNotLost(found);
@@ -65,9 +76,7 @@ internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
             await EnsureKnownAsync(Encoding.UTF8.GetString(known).Split(' '), revision);
         }
 
-        // The age begins at the wall clock of whoever comes first, so that people can read times.
-        await keys.WriteIfAsync(keys.Absent("clock"), keys.Put("clock", Math.Max(_ageMs, TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds())));
-        await keys.WriteAsync(Greeting());
+        await keys.WriteAsync(Greeting(), keys.Put(Start, _boot));
         return true;
     }
 

@@ -12,6 +12,7 @@ namespace Ordo.Carriers.Etcd;
 /// <remarks>docs/FORMATS.md says what stands below the prefix.</remarks>
 public sealed partial class EtcdCarrier : ICarrier
 {
+    private const int BatchesAtOnce = 16;
     private const string OverQuota =
         "etcd has used up its room (--quota-backend-bytes). Make some with 'etcdctl compact', 'defrag' and 'alarm disarm', and have it forget its history by itself: --auto-compaction-retention=5m.";
 
@@ -31,12 +32,14 @@ public sealed partial class EtcdCarrier : ICarrier
     private readonly SemaphoreSlim _reads = new(0);
     private readonly Timer _pump;
     private readonly Task _running;
+    private readonly TaskCompletionSource _leads = new(TaskCreationOptions.RunContinuationsAsynchronously); // It belongs to this history.
     private volatile TaskCompletionSource _follows = new(TaskCreationOptions.RunContinuationsAsynchronously); // The member has the log.
     private string? _waitsFor; // Why it has not.
     private string? _noRoom;
     private string? _notStored;
     private string? _failure;
     private Task _chores = Task.CompletedTask;
+    private Task _remembers = Task.CompletedTask;
 
     private EtcdCarrier(EtcdOptions options, bool bootstrap, CarrierMember member)
     {
@@ -89,7 +92,7 @@ public sealed partial class EtcdCarrier : ICarrier
         await _stop.CancelAsync();
         _gate.Close();
         await _running;
-        await _chores;
+        await Task.WhenAll(_chores, _remembers);
         await _pump.DisposeAsync();
         _etcd.Dispose();
         _enrollment.Remember(_gate.Ask(leader => leader.Newest));
@@ -113,11 +116,11 @@ public sealed partial class EtcdCarrier : ICarrier
     /// <summary>Puts one batch until etcd has it.</summary>
     private async Task StoreAsync(string name, ReadOnlyMemory<byte> value)
     {
-        for (var store = _keys.CreateAsync(name, value); ; store = _keys.WriteIfAsync(_keys.Absent(name), _keys.Put(name, value)))
+        while (true)
         {
             try
             {
-                await store;
+                await _keys.StoreAsync(name, value);
                 break;
             }
             catch (RpcException refusal)
@@ -149,9 +152,9 @@ public sealed partial class EtcdCarrier : ICarrier
     /// <summary>As long as a majority of etcd answers, the member has a leader.</summary>
     private async Task BeatAsync()
     {
+        await _leads.Task.WaitAsync(_stop.Token);
         while (true)
         {
-            await _follows.Task.WaitAsync(_stop.Token);
             if (_etcd.Silence is null)
             {
                 _gate.Tell(leader => leader.Beat());
@@ -190,7 +193,7 @@ public sealed partial class EtcdCarrier : ICarrier
                 return false;
             }
 
-            Deliver(news.Events.Select(put => _keys.Stored(put.Kv)));
+            await DeliverAsync(news.Events.Select(put => _keys.Stored(put.Kv)));
             _follows.TrySetResult();
         }
 
@@ -216,6 +219,7 @@ public sealed partial class EtcdCarrier : ICarrier
         {
             _follows = _follows.Task.IsCompleted ? new(TaskCreationOptions.RunContinuationsAsynchronously) : _follows;
             Change(ref _waitsFor, "This member lacks what the log in etcd has let go: it waits for the state of another member, which must run.");
+            _leads.TrySetResult(); // Only to a leader does the member say how much it has taken.
             await _snapshots.BorrowAsync(_stop.Token);
             _waitsFor = null;
             return null;
@@ -240,13 +244,23 @@ public sealed partial class EtcdCarrier : ICarrier
             throw await _enrollment.SetBackAsync();
         }
 
-        Deliver(log);
+        _leads.TrySetResult();
+        await DeliverAsync(log);
         return found.Revision;
     }
 
-    private void Deliver(IEnumerable<StoredKey> batches)
+    /// <summary>Delivers no faster than the member applies: in memory, commands take some twenty times their room in etcd.</summary>
+    private async ValueTask DeliverAsync(IEnumerable<StoredKey> batches)
     {
-        _gate.Tell(leader => leader.Deliver(batches, LeaderGate.Now));
+        foreach (var some in batches.Chunk(BatchesAtOnce))
+        {
+            _gate.Tell(leader => leader.Deliver(some, LeaderGate.Now));
+            while (_gate.Ask(leader => leader.IsFarAhead) && !await _gate.MemberAsync(leader => !leader.IsFarAhead))
+            {
+                _stop.Token.ThrowIfCancellationRequested();
+            }
+        }
+
         Pump(); // The next batch may have waited for these.
     }
 
@@ -258,10 +272,10 @@ public sealed partial class EtcdCarrier : ICarrier
         {
             await _follows.Task.WaitAsync(_stop.Token);
             await UnlessFullAsync(TendOnceAsync());
-            if (_gate.Ask(leader => leader.Newest) is var newest && _enrollment.IsNews(newest))
+            if (_gate.Ask(leader => leader.Newest) is var newest && _enrollment.IsNews(newest) && _remembers.IsCompleted)
             {
-                // In a thread of its own: the pool may have one only, and commands would wait for this flush.
-                await Task.Factory.StartNew(() => _enrollment.Remember(newest), _stop.Token, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+                // In a thread of its own, for which nobody waits: commands need no disk of this member.
+                _remembers = GuardAsync(Task.Factory.StartNew(() => _enrollment.Remember(newest), _stop.Token, TaskCreationOptions.LongRunning, TaskScheduler.Default));
             }
         }
         while (await timer.WaitForNextTickAsync(_stop.Token));
@@ -279,7 +293,7 @@ public sealed partial class EtcdCarrier : ICarrier
         var room = await RoomAsync();
         if (await _presence.ShowAsync(found))
         {
-            await AdvanceAsync(clock);
+            await (room < 0 ? Task.CompletedTask : AdvanceAsync(clock)); // Or the clock alone would fill etcd.
             _chores = hasTime ? GuardAsync(UnlessFullAsync(Task.WhenAll(_snapshots.LendAsync(found, room), _trimming.TrimAsync(found)))) : _chores;
         }
 
@@ -355,7 +369,7 @@ public sealed partial class EtcdCarrier : ICarrier
         while (_gate.Ask(leader => (leader.HasUnsaved, leader.Covered)) is (true, var covered))
         {
             _member.Post(new SnapshotDueInput());
-            if (!await _gate.DiskAsync(leader => !leader.HasUnsaved || leader.Covered > covered))
+            if (!await _gate.MemberAsync(leader => !leader.HasUnsaved || leader.Covered > covered))
             {
                 return;
             }

@@ -25,7 +25,8 @@ internal sealed class EtcdKeys(EtcdConnection etcd, string prefix)
     }
 
     /// <summary>The log as it was at a revision (0: as it is), page by page in the order of its keys.</summary>
-    /// <remarks>Asked to sort or to choose by create revision, etcd would load the whole log for each page.</remarks>
+    /// <remarks>Asked to sort or to choose by create revision, etcd would load the whole log for each page. It loads values also when
+    /// only keys are asked for, and their size says how long the next page may be.</remarks>
     public async IAsyncEnumerable<List<StoredKey>> LogAsync(long revision)
     {
         var log = KeyRange.Of(BatchName.Log);
@@ -50,17 +51,10 @@ internal sealed class EtcdKeys(EtcdConnection etcd, string prefix)
         CreateRequest = new() { Key = Key(BatchName.Log), RangeEnd = Key(KeyRange.Of(BatchName.Log).Before), StartRevision = revision, Filters = { WatchFilter.NoDelete } },
     };
 
-    /// <summary>Writes a key that nobody has written before.</summary>
-    /// <remarks>Only a second try asks whether it exists: each server of etcd copies its write buffer to answer that. A first try that
-    /// arrives after the second writes the same bytes, and the create revision stays.</remarks>
-    public async Task CreateAsync(string name, ReadOnlyMemory<byte> value)
-    {
-        var put = Put(name, value);
-        if (await etcd.TryAsync((server, call) => new KV.KVClient(server).PutAsync(put.RequestPut, call)) is null)
-        {
-            await WriteIfAsync(Absent(name), put);
-        }
-    }
+    /// <summary>Writes a batch, which is harmless to do again (<see cref="BatchName"/>).</summary>
+    /// <remarks>It does not ask whether the key exists: each server of etcd would copy its write buffer to answer that.</remarks>
+    public Task StoreAsync(string name, ReadOnlyMemory<byte> value) =>
+        etcd.CallAsync((server, call) => new KV.KVClient(server).PutAsync(Put(name, value).RequestPut, call));
 
     public Task WriteAsync(params IEnumerable<RequestOp> changes) => CommitAsync(new TxnRequest { Success = { changes } });
 

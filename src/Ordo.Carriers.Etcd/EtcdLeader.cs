@@ -19,6 +19,7 @@ internal sealed class EtcdLeader
     public const long Restored = 1;
 
     private const int PlaceBits = 16;
+    private const int MostAhead = 1 << 16; // Entries that the member has not taken yet: some megabytes.
     private const int MostRanges = 100; // etcd takes 128 operations in a transaction by default.
     private static readonly Term Reign = new(1); // It never ends.
 
@@ -32,11 +33,13 @@ internal sealed class EtcdLeader
     private readonly Dictionary<MemberId, BatchName> _reached = []; // Up to these, the batches of each member bring nothing new.
     private readonly List<ReadOnlyMemory<byte>> _commands = [];
     private LogIndex _index;
+    private LogIndex _accepted;
     private Term _at;
     private long _delivered;
     private bool _hasInstalled; // The newest that the member has came with another one's snapshot.
 
     private ulong _next = 1; // The number of the command that the member is to forward next.
+    private ulong _back = 1; // The commands before this one are in batches that have come back.
     private bool _isStoring;
     private string? _underWay; // The batch that has left, and has not come back.
 
@@ -72,6 +75,9 @@ internal sealed class EtcdLeader
     /// <summary>Whether the member has got more than its durable snapshots hold.</summary>
     public bool HasUnsaved => _behindSnapshot.Count > 0;
 
+    /// <summary>Whether the member has to take what it got before more is delivered.</summary>
+    public bool IsFarAhead => _index - _accepted > MostAhead;
+
     /// <summary>When <see cref="TakeBatch"/> is to be asked again although nothing has happened: commands gather until then.</summary>
     public Instant HeldUntil { get; private set; } = Instant.Forever;
 
@@ -79,6 +85,8 @@ internal sealed class EtcdLeader
     public long Installed { get; private set; }
 
     public HeardAge Age { get; } = new();
+
+    private ulong FirstWaiting => _next - (ulong)_waiting.Count;
 
     /// <summary>Takes what the member says to its leader.</summary>
     public void Receive(PeerMessage message)
@@ -88,7 +96,10 @@ internal sealed class EtcdLeader
             case ForwardedCommands forwarded: Take(forwarded); break;
             case ReadIndexRequest read: _reads.Add(read.Ticket); break;
             case SnapshotProgress progress: Installed = Math.Max(Installed, progress.NextOffset); break;
-            case AppendAccepted accepted when _hasInstalled && accepted.Match >= _index: Installed = long.MaxValue; break;
+            case AppendAccepted accepted:
+                _accepted = LogIndex.Max(_accepted, accepted.Match);
+                Installed = _hasInstalled && accepted.Match >= _index ? long.MaxValue : Installed;
+                break;
             case AppendRejected rejected: throw new MemberInvariantException($"This member lacks what was ordered before {rejected.Rejected}. Start it again.");
         }
     }
@@ -100,7 +111,7 @@ internal sealed class EtcdLeader
     public void Install(SnapshotChunk piece)
     {
         BeginBehind(piece.Index, piece.IndexTerm);
-        (_hasInstalled, _underWay) = (true, null); // What was under way may be in it.
+        (_hasInstalled, _underWay, _back) = (true, null, FirstWaiting); // What was under way may be in it.
         if (piece.Offset == 0)
         {
             (Installed, Newest) = (0, null); // It may be the second one in this life.
@@ -126,9 +137,10 @@ internal sealed class EtcdLeader
             return null;
         }
 
+        var name = new BatchName(_self, _boot, FirstWaiting);
         var value = BatchCodec.Write(age, _waiting);
         _gathering.Left(now, waiting, wasFull: _waiting.Count > 0);
-        (_isStoring, _underWay) = (true, new BatchName(_self, _boot, _next - (ulong)waiting).ToString());
+        (_isStoring, _underWay) = (true, name.KeyFor(value));
         return (_underWay, value);
     }
 
@@ -138,7 +150,7 @@ internal sealed class EtcdLeader
     /// <summary>Whether the log goes on with the member's newest batch, and with no other that got its revision after a restore.</summary>
     /// <param name="first">The oldest one from <see cref="Revision"/> on.</param>
     public bool GoesOnWith(StoredKey? first) => Revision <= Restored || (first?.Created == Revision
-        && (Newest is not null ? first.Name == Newest.Name : _hasInstalled || (BatchName.TryParse(first.Name) is { } name && !IsNew(name))));
+        && (Newest is not null ? first.Name == Newest.Name : _hasInstalled || (BatchName.Of(first) is { } name && !IsNew(name))));
 
     /// <summary>Batches of all members, in the order of their create revisions. What the member has of them is passed over.</summary>
     /// <exception cref="MemberInvariantException">One of them is none, or comes from a copy of this member.</exception>
@@ -181,7 +193,7 @@ internal sealed class EtcdLeader
         foreach (var reached in _reached.Values.Select(name => name.ToString()).Order(StringComparer.Ordinal).Take(MostRanges))
         {
             ranges.Add(new KeyRange(from, reached[..(reached.LastIndexOf('/') + 1)]));
-            from = KeyRange.After(reached);
+            from = $"{reached}."; // It sorts behind the hyphen before any hash.
         }
 
         return [.. ranges, KeyRange.Of(BatchName.Log) with { From = from }];
@@ -197,7 +209,7 @@ internal sealed class EtcdLeader
 
     private void BeginBehind(LogIndex index, Term at)
     {
-        (_index, _at) = (index, at);
+        (_index, _accepted, _at) = (index, index, at);
         Revision = Covered = at.Value >> PlaceBits;
         _delivered = Revision > Restored ? Revision - 1 : Revision; // A snapshot may end within a batch, whose rest comes again.
     }
@@ -206,20 +218,20 @@ internal sealed class EtcdLeader
 
     private void Deliver(StoredKey batch, Instant now)
     {
-        if (BatchName.TryParse(batch.Name) is not { } name || !BatchCodec.TryRead(batch.Value, out var age, _commands))
+        if (BatchName.Of(batch) is not { } name || !BatchCodec.TryRead(batch.Value, out var age, _commands))
         {
             throw batch.Foreign();
         }
 
-        if (name.Member == _self && name.Boot > _boot)
-        {
-            throw new MemberInvariantException($"Another process orders as member {_self}: a copy of its directory runs, or this is one. Stop one of them, and start the other again.");
-        }
-
         if (batch.Name == _underWay)
         {
-            _underWay = null;
+            (_underWay, _back) = (null, FirstWaiting);
             _gathering.CameBack(now, _waiting.Count);
+        }
+        else if (name.Member == _self && (name with { Number = name.Number + (ulong)_commands.Count }).IsBehind(new BatchName(_self, _boot, _back)))
+        {
+            // A later start; or this one, in a machine that was copied with its memory. Callers would get the answers of others.
+            throw new MemberInvariantException($"Another process orders as member {_self}: a copy of it runs, or this is one. Stop one of them, and start the other again.");
         }
 
         (Revision, Newest, _delivered) = (batch.Created, batch, batch.Created);

@@ -43,14 +43,14 @@ internal sealed class LeaderGate(EtcdLeader leader, Action<MemberInput> post)
         }
     }
 
-    /// <summary>Waits for something that the member's disk has to do; false when it does not come. One waits at a time.</summary>
-    public async Task<bool> DiskAsync(Func<EtcdLeader, bool> isDone)
+    /// <summary>Waits for something that the member or its disk has to do; false when it does not come. One waits at a time.</summary>
+    public async Task<bool> MemberAsync(Func<EtcdLeader, bool> isDone)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Tell(_ => _awaited = (isDone, done));
         return await Task.WhenAny(done.Task, _closed.Task, Task.Delay(DiskLimit)) == done.Task;
     }
 
-    /// <summary>The member has ended: nobody waits for its disk any more.</summary>
+    /// <summary>The member has ended: nobody waits for it any more.</summary>
     public void Close() => _closed.TrySetResult();
 }

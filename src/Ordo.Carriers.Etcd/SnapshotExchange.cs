@@ -70,7 +70,7 @@ internal sealed class SnapshotExchange(EtcdKeys keys, LeaderGate gate, CarrierMe
 
             gate.Tell(leader => leader.Install(piece));
             offset = offset + piece.Bytes.Length < piece.Total ? offset + piece.Bytes.Length : long.MaxValue;
-            if (!await gate.DiskAsync(leader => leader.Installed >= offset))
+            if (!await gate.MemberAsync(leader => leader.Installed >= offset))
             {
                 return false;
             }

@@ -18,6 +18,7 @@ public sealed class Member
     private readonly Broadcast _order;
     private readonly StateComparison _comparison;
     private readonly Reconfiguration _members;
+    private readonly bool _isCarried;
     private readonly MemberEffects _effects = new();
     private readonly SortedDictionary<MemberId, (MemberStatus Status, Instant At)> _others =
         new(Comparer<MemberId>.Create((a, b) => a.Value.CompareTo(b.Value)));
@@ -43,7 +44,8 @@ public sealed class Member
         _time = start;
         Notes = recovered.Notes;
         _members = new Reconfiguration(options.Raft.Self, RosterOf(recovered.State), options.IsSecure);
-        _comparison = new StateComparison { Members = Roster.IsCarried ? Roster.Seats.Count - 1 : Roster.Membership.Voters.Count };
+        _isCarried = Roster.IsCarried;
+        _comparison = new StateComparison { Members = Compared };
         Boot = recovered.Start.Boot;
         FlushedRecord = recovered.Start.Record;
         State = recovered.State;
@@ -83,6 +85,11 @@ public sealed class Member
         if (_collected is not null)
         {
             throw new MemberInvariantException("A turn began before the one before it had ended.");
+        }
+
+        if (_isCarried)
+        {
+            Order.Compact(AppliedIndex, keep: 0, keepBytes: 0); // It sends entries to nobody, and the collector would carry them along.
         }
 
         _effects.Clear();
@@ -190,6 +197,8 @@ public sealed class Member
 
     private Instant Now => _time.Now;
 
+    private int Compared => _isCarried ? Roster.Seats.Count - 1 : Roster.Membership.Voters.Count;
+
     private void Take(MemberInput input)
     {
         switch (input)
@@ -269,7 +278,7 @@ public sealed class Member
 
         _others[from] = (status, Now);
         _members.Heard(from, Now);
-        if (seat.Votes || Roster.IsCarried)
+        if (seat.Votes || _isCarried)
         {
             _comparison.Hear(from, status.Applied, status.Hash, AppliedIndex, State);
         }
@@ -327,7 +336,7 @@ public sealed class Member
         }
 
         _members.Applied(roster, _effects);
-        _comparison.Members = roster.Membership.Voters.Count;
+        _comparison.Members = Compared;
         foreach (var gone in _others.Keys.Where(member => roster.Seats.All(seat => seat.Id != member)).ToList())
         {
             _others.Remove(gone);

@@ -4,7 +4,7 @@ using Ordo.Simulation;
 
 namespace Ordo.Carriers.Etcd.Tests;
 
-/// <summary>What an etcd does for the members of a simulated world: it keeps keys that are new, and has no majority now and then.</summary>
+/// <summary>What an etcd does for the members of a simulated world: it keeps keys, and has no majority now and then.</summary>
 internal sealed class SimulatedEtcd
 {
     private static readonly TimeSpan LeaseFor = TimeSpan.FromSeconds(5);
@@ -56,15 +56,12 @@ internal sealed class SimulatedEtcd
         }
     });
 
-    private void Put(string name, ReadOnlyMemory<byte> value, bool ifAbsent)
+    private void Put(string name, ReadOnlyMemory<byte> value)
     {
         Revision += 1 + _random.Below(3); // Others write, too.
         var before = _log.GetValueOrDefault(name);
-        if (before is null || !ifAbsent)
-        {
-            _puts.Add(_log[name] = new StoredKey(name, before?.Created ?? Revision, Revision, value));
-            Overwritten += before is null ? 0 : 1;
-        }
+        _puts.Add(_log[name] = new StoredKey(name, before?.Created ?? Revision, Revision, value));
+        Overwritten += before is null ? 0 : 1;
     }
 
     private KeysRead Read(List<KeyRange> ranges) => new(
@@ -165,12 +162,12 @@ internal sealed class SimulatedEtcd
             if (_etcd._random.Chance(0.05))
             {
                 // The first try hangs somewhere, and may outlive the second, the key, and the process.
-                _etcd._world.Events.After(_etcd._random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(8)), () => _etcd.Put(name, value, ifAbsent: false));
+                _etcd._world.Events.After(_etcd._random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(8)), () => _etcd.Put(name, value));
             }
 
             _etcd.Ask(_process, () =>
             {
-                _etcd.Put(name, value, ifAbsent: true);
+                _etcd.Put(name, value);
                 return () =>
                 {
                     _leader.Stored();

@@ -1,7 +1,10 @@
+using System.Diagnostics;
 using System.Net;
 using System.Text.Json.Nodes;
+using Ordo.Client;
 using Ordo.EndToEnd.Tests.Clusters;
 using Ordo.EndToEnd.Tests.ExactlyOnce;
+using Ordo.EndToEnd.Tests.MainJob;
 
 namespace Ordo.EndToEnd.Tests;
 
@@ -12,12 +15,100 @@ public sealed class OnEtcdTests
 
     private static readonly Dictionary<string, int> SmallLog = new() { ["snapshotEveryBytes"] = 64 * 1024, ["segmentBytes"] = 9 * 1024 * 1024 };
 
-    /// <summary>Keeps three members busy until all have a snapshot, and what it covers has left etcd.</summary>
-    private static Task CutLogAsync(EtcdServers etcd, ServedCluster cluster) => Until.TrueAsync("the log is cut", async () =>
+    [Fact]
+    public async Task Ids_are_consecutive_and_reads_are_current_while_members_and_servers_of_etcd_are_killed()
     {
-        await Task.WhenAll(Enumerable.Range(0, 100).Select(number => cluster.Members[number % 3].NextAsync(new string('n', 200), $"{Guid.NewGuid():N}".PadRight(200, 'k'))));
-        return (await etcd.RunAsync("get", "ordo/floor")).Count > 0;
-    });
+        await using var etcd = await EtcdServers.StartAsync(3);
+        await using var cluster = await ServedCluster.StartAsync(3, SmallLog, cluster => etcd.Order(cluster));
+        await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = [.. cluster.Members.Select(member => member.Address)], Timeout = Until.Limit });
+        List<Caller> callers =
+        [
+            .. Enumerable.Range(0, 6).Select(number => RestCaller.Create(number, cluster.Members, Sequence)),
+            .. Enumerable.Range(0, 24).Select(_ => new Caller(async _ => (await client.Sequence(Sequence).NextAsync(), 0))),
+            .. cluster.Members.Select(member => new Caller(_ => NextAndReadAsync(member))),
+        ];
+        using var stop = new CancellationTokenSource();
+        var calling = callers.ConvertAll(caller => Task.Run(() => caller.RunAsync(stop.Token)));
+        try
+        {
+            foreach (var member in cluster.Members)
+            {
+                await cluster.KillAsync(member.Id);
+                await etcd.KillAsync(member.Id - 1); // One of them leads.
+                await AllAreServedAsync();
+                await etcd.RunAsync("put", "somebody-else", "writes, too");
+                await etcd.RunAsync("compact", $"{await etcd.RevisionAsync()}");
+                etcd.Start(member.Id - 1);
+                cluster.StartMember(member.Id);
+                await cluster.ReadyAsync();
+                await AllAreServedAsync();
+            }
+
+            await Task.WhenAll(Enumerable.Range(0, 3).Select(etcd.KillAsync));
+            Enumerable.Range(0, 3).ToList().ForEach(etcd.Start);
+            await AllAreServedAsync();
+            await Until.TrueAsync("the log is cut", etcd.IsCutAsync);
+        }
+        finally
+        {
+            await stop.CancelAsync();
+        }
+
+        await Task.WhenAll(calling);
+        var history = new History([.. callers.SelectMany(caller => caller.Calls)]);
+        history.IsGapFree();
+        history.IsInRealTimeOrder();
+        Assert.Equal(history.Count + 1, await client.Sequence(Sequence).NextAsync(TestContext.Current.CancellationToken));
+
+        async Task AllAreServedAsync()
+        {
+            var now = Stopwatch.GetTimestamp();
+            await Until.TrueAsync("each caller has a new id", () => calling.Exists(call => call.IsFaulted) || callers.TrueForAll(caller => caller.LastBegan > now));
+            await Task.WhenAll(calling.Where(call => call.IsFaulted));
+        }
+
+        async Task<(long, int)> NextAndReadAsync(MemberApi reader)
+        {
+            var id = await client.Sequence(Sequence).NextAsync();
+            if (await reader.TrySendAsync(HttpMethod.Get, $"v1/sequences/{Sequence}") is { IsToBeRetried: false } read)
+            {
+                Assert.True(read.Json.GetProperty("last").GetInt64() >= id, $"After id {id} member {reader.Id} says {read.Text}");
+            }
+
+            return (id, 0);
+        }
+    }
+
+    [Fact]
+    public async Task Up_begins_a_cluster_there_and_goes_on_with_it()
+    {
+        await using var etcd = await EtcdServers.StartAsync();
+        await using var cluster = await UpCluster.StartAsync(3, "--order", "etcd", "--etcd", etcd.Addresses);
+        Assert.Equal(["1"], await cluster.PrintedAsync("next", Sequence));
+        Assert.Equal(["1"], await cluster.PrintedAsync("topic", "publish", "news", "hello"));
+        Assert.NotEmpty(await etcd.RunAsync("get", "--prefix", "--keys-only", "ordo/log/"));
+        await cluster.StartAgainAsync();
+        Assert.Equal(2, (await cluster.Member(3).NextAsync(Sequence)).First);
+        Assert.Equal(["1\thello"], await cluster.PrintedAsync("topic", "read", "news", "--server", cluster.Member(2).Address));
+    }
+
+    [Fact]
+    public async Task A_member_whose_watch_has_lost_its_history_reads_the_log_instead()
+    {
+        await using var etcd = await EtcdServers.StartAsync();
+        await using var cluster = await ServedCluster.StartAsync(2, prepare: cluster => etcd.Order(cluster));
+        var requests = await Requests.OpenAsync(cluster.Member(1), Sequence);
+        await requests.SendNewAsync(cluster.Members);
+        Signals.StopProcess(cluster.Process(2).Id);
+        await etcd.KillAsync(0); // Or the news would wait in its socket.
+        etcd.Start(0);
+        await cluster.ReadyAsync(1);
+        await requests.SendNewAsync([cluster.Member(1)]);
+        await etcd.RunAsync("compact", $"{await etcd.RevisionAsync()}");
+        Signals.ContinueProcess(cluster.Process(2).Id);
+        await cluster.ReadyAsync(2);
+        await requests.RepeatAsync([cluster.Member(2)]);
+    }
 
     [Fact]
     public async Task Every_member_gives_the_same_answers_whoever_was_killed()
@@ -130,11 +221,9 @@ public sealed class OnEtcdTests
 
         // What it has goes on below another prefix.
         await cluster.KillAsync(2);
-        Directory.Move(cluster.DataOf(1), $"{cluster.Folder}/left");
         Directory.Delete(cluster.DataOf(2), recursive: true);
         Directory.Delete(cluster.DataOf(3), recursive: true);
-        etcd.Order(cluster, ("prefix", "again/"));
-        (await RunningProgram.RunOrdoAsync(cluster.Folder, "cluster", "recover", "left", "--config", "ordo.json", "--member", "1", "--data", cluster.DataOf(1), "--advance", "10")).Succeeded();
+        await RecoverAsync(etcd, cluster);
         foreach (var member in cluster.Members)
         {
             cluster.StartMember(member.Id);
@@ -222,5 +311,81 @@ public sealed class OnEtcdTests
         var second = await RunningProgram.RunOrdoAsync(one.Folder, "serve", "--config", "other.json", "--member", "2", "--bootstrap");
         Assert.Equal(1, second.ExitCode);
         Assert.Contains($"and the list of members here says 127.0.0.1:{ports + 1}", second.Errors[^1], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task No_etcd_and_no_cluster_in_it_are_said_to_operator_and_caller_until_that_is_mended()
+    {
+        await using var etcd = await EtcdServers.StartAsync();
+        await etcd.KillAsync(0);
+        await using var cluster = await ServedCluster.StartAsync(2, prepare: cluster => etcd.Order(cluster), started: 0);
+        await using var waiting = RunningProgram.Ordo(cluster.Folder, "serve", "--member", "2");
+        await SaysAsync("whether etcd:servers is right");
+        etcd.Start(0);
+        await SaysAsync("See whether etcd:prefix is right");
+        cluster.StartMember(1);
+        await Until.TrueAsync("member 2 is ready", cluster.Member(2).IsReadyAsync);
+
+        async Task SaysAsync(string words)
+        {
+            await waiting.ErrorAsync(line => line.Contains(words, StringComparison.Ordinal));
+            var refused = await cluster.Member(2).NextAsync(Sequence);
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, refused.Status);
+            Assert.Contains(words, refused.Text, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task An_older_copy_of_a_directory_is_refused()
+    {
+        await using var etcd = await EtcdServers.StartAsync();
+        await using var cluster = await ServedCluster.StartAsync(1, prepare: cluster => etcd.Order(cluster));
+        await cluster.KillAsync(1);
+        (await RunningProgram.RunAsync(cluster.Folder, "cp", ["-r", cluster.DataOf(1), "copy"])).Succeeded();
+        for (var start = 0; start < 2; start++)
+        {
+            await cluster.KillAsync(1);
+            cluster.StartMember(1);
+            await cluster.ReadyAsync();
+        }
+
+        await cluster.KillAsync(1);
+        var refused = await RunningProgram.RunOrdoAsync(cluster.Folder, "serve", "--member", "1", "--data", "copy");
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Contains("an older copy of the directory of member 1", refused.Errors[^1], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_recovered_cluster_keeps_its_keys_however_far_its_age_lags_behind_the_calendar()
+    {
+        await using var etcd = await EtcdServers.StartAsync();
+        await using var cluster = await ServedCluster.StartAsync(1, prepare: cluster => etcd.Order(cluster));
+        await cluster.KillAsync(1);
+        await etcd.RunAsync("put", "ordo/clock", "1000000"); // As after years in which no member ran.
+        cluster.StartMember(1);
+        await cluster.ReadyAsync();
+        Assert.Equal(1, (await cluster.Member(1).NextAsync(Sequence, "kept")).First);
+        await cluster.Process(1).StopAsync();
+
+        await RecoverAsync(etcd, cluster);
+        cluster.StartMember(1);
+        await cluster.ReadyAsync();
+        Assert.Equal(12, (await cluster.Member(1).NextAsync(Sequence)).First);
+        Assert.Equal(1, (await cluster.Member(1).NextAsync(Sequence, "kept")).First);
+    }
+
+    /// <summary>Keeps three members busy until all have a snapshot, and what it covers has left etcd.</summary>
+    private static Task CutLogAsync(EtcdServers etcd, ServedCluster cluster) => Until.TrueAsync("the log is cut", async () =>
+    {
+        await Task.WhenAll(Enumerable.Range(0, 100).Select(number => cluster.Members[number % 3].NextAsync(new string('n', 200), $"{Guid.NewGuid():N}".PadRight(200, 'k'))));
+        return await etcd.IsCutAsync();
+    });
+
+    /// <summary>Has what the first member holds go on below another prefix, ten ids further.</summary>
+    private static async Task RecoverAsync(EtcdServers etcd, ServedCluster cluster)
+    {
+        Directory.Move(cluster.DataOf(1), $"{cluster.Folder}/left");
+        etcd.Order(cluster, ("prefix", "again/"));
+        (await RunningProgram.RunOrdoAsync(cluster.Folder, "cluster", "recover", "left", "--config", "ordo.json", "--member", "1", "--data", cluster.DataOf(1), "--advance", "10")).Succeeded();
     }
 }

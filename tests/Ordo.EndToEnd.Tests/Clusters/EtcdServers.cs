@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -90,6 +91,14 @@ internal sealed class EtcdServers : IAsyncDisposable
     /// <summary>The newest revision.</summary>
     public async Task<long> RevisionAsync() =>
         JsonDocument.Parse((await RunAsync("get", "x", "-w", "json"))[0]).RootElement.GetProperty("header").GetProperty("revision").GetInt64();
+
+    /// <summary>Whether the log of the cluster below <c>ordo/</c> has lost its beginning: a floor was set, and no key is older.</summary>
+    public async Task<bool> IsCutAsync()
+    {
+        var floor = long.Parse((await RunAsync("get", "--print-value-only", "ordo/floor"))[0], CultureInfo.InvariantCulture);
+        var oldest = JsonNode.Parse((await RunAsync("get", "--prefix", "ordo/log/", "--keys-only", "--sort-by", "CREATE", "--limit", "1", "-w", "json"))[0])!;
+        return floor > 1 && (long)oldest["kvs"]![0]!["create_revision"]! >= floor;
+    }
 
     public async Task KillAsync(int server)
     {

@@ -52,7 +52,7 @@ internal sealed class ServedCluster : IAsyncDisposable
             prepare?.Invoke(cluster);
             var first = cluster.Members.Take(started ?? members).Select(member => member.Id).ToList();
             first.ForEach(member => cluster.StartMember(member));
-            await cluster.ReadyAsync(first);
+            await (first.Count > 0 ? cluster.ReadyAsync(first) : Task.CompletedTask);
             return cluster;
         }
         catch
