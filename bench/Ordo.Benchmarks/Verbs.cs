@@ -34,7 +34,7 @@ internal static class Verbs
     public static Verb CreateEtcd()
     {
         var members = BenchCommand.Members();
-        var orders = new Option<bool>("--orders") { Description = "Have the same etcd order for the cluster." };
+        var orders = new Option<bool>("--orders") { Description = "Have the same etcd order for the cluster; it has three servers then, whatever --members says." };
         var verb = new Verb(
             "etcd",
             "Measures a cluster and etcd in turns on the same disk: one id, or one put of a key, for each request.",
@@ -48,7 +48,7 @@ internal static class Verbs
             EtcdCluster.EnsureInstalled();
             var size = (int)(parsed.GetValue(members) ?? 3);
             using var directory = TemporaryDirectory.Create(options.Data, mustBeDisk: true);
-            await using var etcd = await EtcdCluster.StartAsync(directory.Path, size);
+            await using var etcd = await EtcdCluster.StartAsync(directory.Path, parsed.GetValue(orders) ? 3 : size);
             using var peer = new EtcdLoad(etcd);
             await peer.LeaderAsync(stop);
             var servers = string.Join(',', etcd.Places.Select(server => $"{server.Address}:{server.ApiPort}"));
