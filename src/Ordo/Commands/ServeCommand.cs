@@ -34,7 +34,7 @@ internal static class ServeCommand
         };
         var json = VerbOptions.Json();
         var withParent = ParentPipe.CreateOption();
-        var command = new Verb("serve", "Runs one member.", "ordo serve --config ordo-data/ordo.json --member 2", "ordo serve --config ordo.json --member 2 --order etcd --etcd 10.0.0.1:2379,10.0.0.2:2379")
+        var command = new Verb("serve", "Runs one member.", "ordo serve --config ordo-data/ordo.json --member 2", "ordo serve --config ordo.json --member 2 --bootstrap --order etcd --etcd 10.0.0.1:2379,10.0.0.2:2379")
         {
             config, member, data, bootstrap, insecure, order, etcd, print, set, json, withParent,
         };

@@ -61,7 +61,7 @@ internal static class UpCommand
     private static async Task RunAsync(ClusterFolder folder, IUpReport report, bool processes, bool restart)
     {
         using var stop = new StopSignals(() => ErrorLine.Tell($"stopping; the data stays in {Path.GetDirectoryName(folder.ConfigPath)}"));
-        var command = new MemberCommand(folder.ConfigPath, folder.Cluster.Members.Count, folder.Bootstraps);
+        var command = folder.MemberCommand();
         using var loggers = ServerLogging.Create(LogLevel.Warning);
         await using var traces = processes ? null : TraceExport.Start(OptionsOf(folder, folder.Cluster.Members[0]));
         Func<MemberEntry, Task<IMemberRun>> start = processes

@@ -20,6 +20,8 @@ internal sealed class ClusterFolder(string configPath, ClusterFile cluster, Stor
     public bool Bootstraps { get; } = EtcdOf(configPath) is not null && !cluster.Members.Select(member => ClusterFile.DataDirectory(configPath, member))
         .Any(directory => Directory.Exists(directory) && Directory.EnumerateFiles(directory, "*.snap").Any());
 
+    public MemberCommand MemberCommand() => new(configPath, cluster.Members.Count, isOnEtcd: EtcdOf(configPath) is not null, Bootstraps);
+
     /// <summary>Opens the directory of a cluster; where there is none, a new one is formed, once (PROMISES 9).</summary>
     /// <param name="members">How many members; null for what is there, or 3.</param>
     /// <param name="basePort">The base of the ports; null for what is there, or 7400.</param>

@@ -10,7 +10,7 @@ internal sealed class TemporaryCluster(ClusterFolder folder) : IAsyncDisposable
     /// <summary>How long a member may take until it is ready. Alone on a machine it takes a third of a second.</summary>
     private static readonly TimeSpan ReadyLimit = TimeSpan.FromSeconds(60);
 
-    private readonly MemberCommand _command = new(folder.ConfigPath, folder.Cluster.Members.Count, folder.Bootstraps);
+    private readonly MemberCommand _command = folder.MemberCommand();
     private readonly ConcurrentDictionary<int, MemberProcess> _processes = [];
 
     public IReadOnlyList<MemberEntry> Members => folder.Cluster.Members;
