@@ -255,9 +255,10 @@ public sealed partial class EtcdCarrier : ICarrier
         foreach (var some in batches.Chunk(BatchesAtOnce))
         {
             _gate.Tell(leader => leader.Deliver(some, LeaderGate.Now));
-            while (_gate.Ask(leader => leader.IsFarAhead) && !await _gate.MemberAsync(leader => !leader.IsFarAhead))
+            while (_gate.Ask(leader => leader.IsFarAhead))
             {
                 _stop.Token.ThrowIfCancellationRequested();
+                await _gate.MemberAsync(leader => !leader.IsFarAhead);
             }
         }
 

@@ -57,16 +57,12 @@ internal sealed partial class EtcdConnection : IDisposable
     {
         while (true)
         {
-            if (await TryAsync(call, limit) is { } answer)
+            if (await TryAsync(_stay, (server, options) => call(server, options).ResponseAsync, limit ?? CallLimit) is { } answer)
             {
                 return answer;
             }
         }
     }
-
-    /// <summary>Calls once; null when the outcome is not known.</summary>
-    public Task<T?> TryAsync<T>(Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> call, TimeSpan? limit = null)
-        where T : class => TryAsync(_stay, (server, options) => call(server, options).ResponseAsync, limit ?? CallLimit);
 
     /// <summary>Renews a lease; null when the outcome is not known.</summary>
     public Task<LeaseKeepAliveResponse?> KeepAliveAsync(long lease) => TryAsync(
@@ -144,6 +140,7 @@ internal sealed partial class EtcdConnection : IDisposable
         }
     }
 
+    /// <summary>Calls once; null when the outcome is not known.</summary>
     private async Task<T?> TryAsync<T>(Stay stay, Func<CallInvoker, CallOptions, Task<T>> call, TimeSpan limit)
         where T : class
     {

@@ -150,7 +150,7 @@ internal sealed class EtcdLeader
     /// <summary>Whether the log goes on with the member's newest batch, and with no other that got its revision after a restore.</summary>
     /// <param name="first">The oldest one from <see cref="Revision"/> on.</param>
     public bool GoesOnWith(StoredKey? first) => Revision <= Restored || (first?.Created == Revision
-        && (Newest is not null ? first.Name == Newest.Name : _hasInstalled || (BatchName.Of(first) is { } name && !IsNew(name))));
+        && (Newest is not null ? first.Name == Newest.Name : _hasInstalled || !IsNew(BatchName.Of(first) ?? throw first.Foreign())));
 
     /// <summary>Batches of all members, in the order of their create revisions. What the member has of them is passed over.</summary>
     /// <exception cref="MemberInvariantException">One of them is none, or comes from a copy of this member.</exception>

@@ -50,6 +50,7 @@ public sealed class Member
         FlushedRecord = recovered.Start.Record;
         State = recovered.State;
         _snapshotLevel = State.Level.Now;
+        options = _isCarried ? options with { Raft = options.Raft with { MaxDeliveredEntries = int.MaxValue } } : options; // It applies all it accepts.
         _order = new Broadcast(options, recovered with { Order = recovered.Order with { Members = Roster.Membership } }, seed, start);
         AppliedIndex = recovered.Order.SnapshotIndex;
         _appliedTerm = recovered.Order.SnapshotTerm;

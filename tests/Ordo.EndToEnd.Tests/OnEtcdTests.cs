@@ -21,6 +21,7 @@ public sealed class OnEtcdTests
         await using var etcd = await EtcdServers.StartAsync(3);
         await using var cluster = await ServedCluster.StartAsync(3, SmallLog, cluster => etcd.Order(cluster));
         await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = [.. cluster.Members.Select(member => member.Address)], Timeout = Until.Limit });
+        var reads = new int[3];
         List<Caller> callers =
         [
             .. Enumerable.Range(0, 6).Select(number => RestCaller.Create(number, cluster.Members, Sequence)),
@@ -48,6 +49,7 @@ public sealed class OnEtcdTests
             Enumerable.Range(0, 3).ToList().ForEach(etcd.Start);
             await AllAreServedAsync();
             await Until.TrueAsync("the log is cut", etcd.IsCutAsync);
+            await Until.TrueAsync("each member has been read often", () => calling.Exists(call => call.IsFaulted) || reads.Min() >= 20);
         }
         finally
         {
@@ -73,6 +75,7 @@ public sealed class OnEtcdTests
             if (await reader.TrySendAsync(HttpMethod.Get, $"v1/sequences/{Sequence}") is { IsToBeRetried: false } read)
             {
                 Assert.True(read.Json.GetProperty("last").GetInt64() >= id, $"After id {id} member {reader.Id} says {read.Text}");
+                reads[reader.Id - 1]++;
             }
 
             return (id, 0);
@@ -344,12 +347,11 @@ public sealed class OnEtcdTests
         (await RunningProgram.RunAsync(cluster.Folder, "cp", ["-r", cluster.DataOf(1), "copy"])).Succeeded();
         for (var start = 0; start < 2; start++)
         {
-            await cluster.KillAsync(1);
             cluster.StartMember(1);
             await cluster.ReadyAsync();
+            await cluster.KillAsync(1);
         }
 
-        await cluster.KillAsync(1);
         var refused = await RunningProgram.RunOrdoAsync(cluster.Folder, "serve", "--member", "1", "--data", "copy");
         Assert.Equal(1, refused.ExitCode);
         Assert.Contains("an older copy of the directory of member 1", refused.Errors[^1], StringComparison.Ordinal);

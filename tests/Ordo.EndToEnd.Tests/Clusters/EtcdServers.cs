@@ -62,9 +62,14 @@ internal sealed class EtcdServers : IAsyncDisposable
         File.WriteAllText(path, file.ToJsonString());
     }
 
-    /// <summary>Runs <c>etcdctl</c>, and gives what it printed.</summary>
-    public async Task<IReadOnlyList<string>> RunAsync(params string[] words) =>
-        (await TryAsync(words)).Succeeded();
+    /// <summary>Runs <c>etcdctl</c>, again when it has met an election, and gives what it printed.</summary>
+    public async Task<IReadOnlyList<string>> RunAsync(params string[] words)
+    {
+        Finished? run = null;
+        await Until.TrueAsync(() => $"etcdctl {string.Join(' ', words)}: {string.Join(' ', run!.Errors)}", async () =>
+            (run = await TryAsync(words)).ExitCode == 0 || (words is ["compact", ..] && run.Errors.Any(line => line.Contains("has been compacted", StringComparison.Ordinal))));
+        return run!.Output;
+    }
 
     /// <summary>From now on it wants a user and a password. One may do everything, the other what a cluster needs below its prefix.</summary>
     public async Task RequireUserAsync(string all, string one, string prefix)
@@ -79,7 +84,7 @@ internal sealed class EtcdServers : IAsyncDisposable
         _user = all;
     }
 
-    public async Task AnswersAsync() => await Until.TrueAsync("etcd answers", async () => (await TryAsync("get", "x")).ExitCode == 0);
+    public Task AnswersAsync() => RunAsync("get", "x");
 
     private Task<Finished> TryAsync(params string[] words)
     {
@@ -96,7 +101,7 @@ internal sealed class EtcdServers : IAsyncDisposable
     public async Task<bool> IsCutAsync()
     {
         var floor = long.Parse((await RunAsync("get", "--print-value-only", "ordo/floor"))[0], CultureInfo.InvariantCulture);
-        var oldest = JsonNode.Parse((await RunAsync("get", "--prefix", "ordo/log/", "--keys-only", "--sort-by", "CREATE", "--limit", "1", "-w", "json"))[0])!;
+        var oldest = JsonNode.Parse((await RunAsync("get", "--prefix", "ordo/log/", "--keys-only", "--sort-by", "CREATE", "--order", "ASCEND", "--limit", "1", "-w", "json"))[0])!;
         return floor > 1 && (long)oldest["kvs"]![0]!["create_revision"]! >= floor;
     }
 
