@@ -34,7 +34,7 @@ internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
         var known = SmallFile.TryLoad(member.Disk, KnownFile);
         var isRestored = revision == EtcdLeader.Restored;
         KeysRead found;
-        while ((found = await keys.ReadAsync(Directory, Start, "members/", "lost"))[Directory] is null)
+        while ((found = await keys.ReadAsync(Directory, Start, "members/"))[Directory] is null)
         {
             if (known is not null)
             {
@@ -66,18 +66,23 @@ internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
                 $"This is an older copy of the directory of member {_own.From}, which has been started since. Put the newest one back; if it is lost, give a new one a number that no member had.");
         }
 
-        EnsureNotLost(found);
         if (known is null)
         {
             SmallFile.Save(member.Disk, KnownFile, "0 "u8);
         }
-        else
-        {
-            await EnsureKnownAsync(Encoding.UTF8.GetString(known).Split(' '), revision);
-        }
 
         await keys.WriteAsync(Greeting(), keys.Put(Start, _boot));
         return true;
+    }
+
+    /// <summary>Why the member stops when etcd was set back before it has started; else null.</summary>
+    /// <remarks>What it had beyond its snapshot must be there, unless the log was cut behind it.</remarks>
+    public async Task<MemberInvariantException?> FindLossAsync(long revision)
+    {
+        var known = Encoding.UTF8.GetString(SmallFile.TryLoad(member.Disk, KnownFile)!).Split(' ');
+        (_known, var name) = (long.Parse(known[0], CultureInfo.InvariantCulture), BatchName.Log + known[1]);
+        var found = await keys.ReadAsync(_known > revision ? ["lost", "floor", name] : ["lost"]);
+        return LossIn(found) ?? (_known > revision && found[name]?.Created != _known && found.Floor <= _known ? await SetBackAsync() : null);
     }
 
     /// <summary>Notes the newest batch that the member has, so that an etcd that was set back is known after a restart, too.</summary>
@@ -123,24 +128,16 @@ internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
     /// <exception cref="MemberInvariantException">Some member has found that etcd was set back.</exception>
     public void EnsureNotLost(KeysRead found)
     {
-        if (found["lost"] is { } finder)
+        if (LossIn(found) is { } loss)
         {
-            throw Lost($"member {finder.Number}");
+            throw loss;
         }
     }
+
+    private MemberInvariantException? LossIn(KeysRead found) => found["lost"] is { } finder ? Lost($"member {finder.Number}") : null;
 
     private MemberInvariantException Lost(string who) => new(
-        $"etcd does not hold the newest commands of {who} any more: it was set back to an older snapshot, or somebody removed keys below '{keys.Prefix}'. Nothing is lost of what the members have in their directories. How to go on with that: 'On an etcd' in docs/OPERATIONS.md.");
-
-    /// <summary>What the member had beyond its snapshot must be there, unless the log was cut behind it.</summary>
-    private async Task EnsureKnownAsync(string[] known, long revision)
-    {
-        (_known, var name) = (long.Parse(known[0], CultureInfo.InvariantCulture), BatchName.Log + known[1]);
-        if (_known > revision && await keys.ReadAsync(name, "floor") is var found && found[name]?.Created != _known && found.Floor <= _known)
-        {
-            throw await SetBackAsync();
-        }
-    }
+        $"etcd does not hold the newest commands of {who} any more: it was set back to an older snapshot, or somebody removed keys below '{keys.Prefix}'. This member has saved what it had, or what is left in etcd. How to go on with that: 'On an etcd' in docs/OPERATIONS.md.");
 
     /// <summary>Whoever comes for the first time must know the name of the cluster, and look for the others where they are.</summary>
     private void EnsureSameCluster(List<Hello> others, bool isRestored)

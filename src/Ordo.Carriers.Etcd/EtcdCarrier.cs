@@ -138,6 +138,7 @@ public sealed partial class EtcdCarrier : ICarrier
     /// <summary>Asks for the batches that the member lacks: reads wait until it has those.</summary>
     private async Task ConfirmAsync()
     {
+        await _leads.Task.WaitAsync(_stop.Token);
         while (true)
         {
             await _reads.WaitAsync(_stop.Token);
@@ -171,6 +172,13 @@ public sealed partial class EtcdCarrier : ICarrier
         {
             Change(ref _waitsFor, $"Below '{_keys.Prefix}' in etcd there is no cluster, and this member waits for one. See whether etcd:prefix is right; to begin a new cluster, start a member once with --bootstrap.");
             await Task.Delay(TendEvery, _stop.Token);
+        }
+
+        if (await _enrollment.FindLossAsync(_gate.Ask(leader => leader.Revision)) is { } loss)
+        {
+            _waitsFor = loss.Message;
+            await SalvageAsync();
+            throw loss;
         }
 
         _waitsFor = null;
@@ -225,20 +233,11 @@ public sealed partial class EtcdCarrier : ICarrier
             return null;
         }
 
-        List<StoredKey> log = [];
-        try
+        if (await ReadLogAsync(have, found.Revision) is not { } log)
         {
-            await foreach (var page in _keys.LogAsync(found.Revision))
-            {
-                log.AddRange(page.Where(batch => batch.Created >= have));
-            }
-        }
-        catch (RpcException failure) when (failure.StatusCode == StatusCode.OutOfRange)
-        {
-            return null; // Somebody has compacted between two pages.
+            return null;
         }
 
-        log.Sort((one, other) => one.Created.CompareTo(other.Created));
         if (!_gate.Ask(leader => leader.GoesOnWith(log.FirstOrDefault())) || (awaited is not null && !log.Exists(batch => batch.Name == awaited)))
         {
             throw await _enrollment.SetBackAsync();
@@ -247,6 +246,30 @@ public sealed partial class EtcdCarrier : ICarrier
         _leads.TrySetResult();
         await DeliverAsync(log);
         return found.Revision;
+    }
+
+    /// <summary>Gives a member that was killed what a restored etcd has behind its snapshot: a new cluster begins with that.</summary>
+    private async Task SalvageAsync()
+    {
+        var have = _gate.Ask(leader => leader.Revision);
+        var found = await _keys.ReadAsync("floor");
+        if (have >= found.Floor && await ReadLogAsync(have, found.Revision) is { } log && _gate.Ask(leader => leader.GoesOnWith(log.FirstOrDefault())))
+        {
+            await DeliverAsync(log);
+        }
+    }
+
+    /// <summary>The batches from a create revision on, in their order. Null when somebody has compacted between two pages.</summary>
+    private async Task<List<StoredKey>?> ReadLogAsync(long from, long revision)
+    {
+        try
+        {
+            return await _keys.LogAsync(revision).SelectMany(page => page).Where(batch => batch.Created >= from).OrderBy(batch => batch.Created).ToListAsync();
+        }
+        catch (RpcException failure) when (failure.StatusCode == StatusCode.OutOfRange)
+        {
+            return null;
+        }
     }
 
     /// <summary>Delivers no faster than the member applies: in memory, commands take some twenty times their room in etcd.</summary>

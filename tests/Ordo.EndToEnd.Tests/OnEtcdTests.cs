@@ -238,6 +238,40 @@ public sealed class OnEtcdTests
     }
 
     [Fact]
+    public async Task A_member_that_was_killed_before_etcd_was_set_back_saves_what_is_left_there()
+    {
+        await using var etcd = await EtcdServers.StartAsync();
+        await using var cluster = await ServedCluster.StartAsync(1, prepare: cluster => etcd.Order(cluster));
+        await cluster.Member(1).NextAsync(Sequence, count: 50);
+        await etcd.RunAsync("snapshot", "save", "old");
+        await cluster.Member(1).NextAsync(Sequence);
+        var newest = (await etcd.RunAsync("get", "--prefix", "--keys-only", "ordo/log/")).Last(line => line.Length > 0)["ordo/log/".Length..];
+        await Until.TrueAsync("the member has noted its newest batch", () => File.ReadAllText(Path.Combine(cluster.DataOf(1), "etcd")).Contains(newest, StringComparison.Ordinal));
+        await cluster.KillAsync(1);
+        await etcd.RestoreAsync("old");
+        Assert.Equal(1, await cluster.StartMember(1).ExitAsync());
+
+        await RecoverAsync(etcd, cluster);
+        cluster.StartMember(1);
+        await cluster.ReadyAsync();
+        Assert.Equal(61, (await cluster.Member(1).NextAsync(Sequence)).First);
+    }
+
+    [Fact]
+    public async Task Addresses_and_prefixes_that_cannot_be_right_are_refused_before_anything_is_written()
+    {
+        using var folder = new TemporaryFolder();
+        (await RunningProgram.RunOrdoAsync(folder.Path, "up", "--order", "etcd", "--etcd", "localhost")).SaysOnly(2, "--etcd is 'localhost'; allowed: host:port");
+        Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
+        await using var cluster = await ServedCluster.StartAsync(1, started: 0);
+        foreach (var prefix in new[] { "team", "team/log/" })
+        {
+            var refused = await RunningProgram.RunOrdoAsync(cluster.Folder, "serve", "--member", "1", "--order", "etcd", "--etcd", "127.0.0.1:1", "--set", $"etcd:prefix={prefix}");
+            refused.SaysOnly(2, "a text that ends with /");
+        }
+    }
+
+    [Fact]
     public async Task An_etcd_that_fills_up_is_said_with_what_helps()
     {
         await using var etcd = await EtcdServers.StartAsync();

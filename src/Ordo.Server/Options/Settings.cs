@@ -50,6 +50,13 @@ internal static class Settings
         IsAllowed = value => value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).All(IsServer),
     };
 
+    public static readonly Setting EtcdPrefix = Setting.Text(
+        "etcd:prefix", "a text that ends with /, without /log/", "What the keys of this cluster begin with; each cluster on one etcd needs its own.",
+        o => o.Etcd.Prefix, (o, value) => o.Etcd = o.Etcd with { Prefix = value }) with
+    {
+        IsAllowed = value => value.EndsWith('/') && !value.Contains("/log/", StringComparison.Ordinal), // That may be the log of another cluster.
+    };
+
     public static readonly Setting EtcdUser = Setting.Text("etcd:user", "name:password", "The user of etcd; none where it asks for none.", o => o.Etcd.User, (o, value) => o.Etcd = o.Etcd with { User = value }) with
     {
         IsAllowed = value => value.Length == 0 || value.IndexOf(':', StringComparison.Ordinal) > 0,
@@ -78,7 +85,7 @@ internal static class Settings
             "cluster:name", "any text", "Stands for a new cluster, so that a majority of its members can begin; the same for all.", o => o.ClusterName, (o, value) => o.ClusterName = value),
         Order,
         EtcdServers,
-        Setting.Text("etcd:prefix", "a text", "What the keys of this cluster begin with; each cluster on one etcd needs its own.", o => o.Etcd.Prefix, (o, value) => o.Etcd = o.Etcd with { Prefix = value }),
+        EtcdPrefix,
         Setting.Number("etcd:maxBytes", 16 * 1024 * 1024, 1L << 40, "bytes", "How much etcd may hold before commands are refused.", o => o.Etcd.MostBytes, (o, value) => o.Etcd = o.Etcd with { MostBytes = value }),
         EtcdUser,
         Setting.Text("etcd:authority", "a file in PEM", "The roots of the authority that certifies etcd.", o => o.Etcd.Authority, (o, value) => o.Etcd = o.Etcd with { Authority = value }),

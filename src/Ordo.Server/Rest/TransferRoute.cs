@@ -20,7 +20,7 @@ internal sealed class TransferRoute(MemberFace face)
     /// <summary>Why a transfer came to nothing, for both faces; null when it did come to something.</summary>
     public static Problem? ProblemOf(int? to, int self, int? leader) => leader switch
     {
-        null => Problem.NotDone("not-leader", "This member does not lead. Send the request to the one that does: /v1/cluster names it."),
+        null => Problem.NotDone("not-leader", "This member does not lead. Send the request to the one that does: /v1/cluster names it. Where etcd orders, none does."),
         _ when leader == to || (to is null && leader != self) => null,
         _ => new Problem(StatusCodes.Status409Conflict, "not-taken-over", $"{(to is null ? "No other member has taken over: none is" : $"Member {to} has not taken over: it is not")} there with a vote, or too far behind. Member {leader} leads."),
     };

@@ -49,6 +49,11 @@ internal static class UpCommand
                 throw new CommandException("--order etcd and --etcd HOST:PORT belong together.", CommandException.Usage);
             }
 
+            if (parsed.GetValue(etcd) is { } servers && !(servers.Trim(',', ' ').Length > 0 && Settings.EtcdServers.IsAllowed(servers)))
+            {
+                throw new CommandException($"--etcd is '{servers}'; allowed: {Settings.EtcdServers.Allowed}.", CommandException.Usage);
+            }
+
             using var folder = ClusterFolder.Open(
                 parsed.GetRequiredValue(data), (int?)parsed.GetValue(members), (int?)parsed.GetValue(basePort), (int?)parsed.GetValue(voters), parsed.GetValue(etcd));
             var directory = Path.GetDirectoryName(folder.ConfigPath)!;
