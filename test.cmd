@@ -1,5 +1,3 @@
 @echo off
-rem Runs all tests on Windows. Untested here: Ordo is developed on Linux, where `test` does more (single projects, the simulator,
-rem planted defects, the sum of all counts in its last line).
-if "%~1"=="--all" set ORDO_TEST_ALL=1
-dotnet test --solution "%~dp0Ordo.slnx" -c Release
+rem Runs the default test tier. Ordo is developed on Linux, and this script has never been run.
+dotnet test --solution "%~dp0Ordo.slnx" -c Release %*

@@ -1,8 +1,9 @@
 using Microsoft.Playwright;
+using Ordo.TestSupport;
 
 namespace Ordo.Browser;
 
-/// <summary>The distribution's Chromium, one for all tests of a class; tests skip themselves where it is missing.</summary>
+/// <summary>The distribution's Chromium, one for all tests of a class.</summary>
 public sealed class Chromium : IAsyncLifetime
 {
     /// <summary>Where the distribution's package puts it.</summary>
@@ -29,7 +30,7 @@ public sealed class Chromium : IAsyncLifetime
     /// <summary>A fresh page in a profile of its own.</summary>
     public async Task<IPage> NewPageAsync(BrowserNewContextOptions? options = null)
     {
-        Assert.SkipWhen(_browser is null, "needs the package chromium");
+        Prerequisite.Require(_browser is not null, "the package chromium");
         var context = await _browser.NewContextAsync(options);
         context.SetDefaultTimeout(TimeoutMs);
         return await context.NewPageAsync();

@@ -171,9 +171,7 @@ public sealed class BadInputTests
     [Fact]
     public async Task Garbage_on_every_port_harms_nobody()
     {
-        var seed = Random.Shared.Next();
-        TestContext.Current.TestOutputHelper?.WriteLine($"seed {seed}");
-        var random = new Random(seed);
+        var random = new Random(TestSeed.Get());
         await using var cluster = await UpCluster.StartAsync();
         foreach (var member in cluster.Members)
         {

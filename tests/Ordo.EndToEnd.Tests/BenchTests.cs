@@ -6,7 +6,6 @@ namespace Ordo.EndToEnd.Tests;
 /// <summary><c>ordo bench</c>, so short that its figures mean nothing: what it measures with, what it checks, and what it leaves behind.</summary>
 public sealed class BenchTests
 {
-    private const string NoEtcd = "etcd is not installed (package etcd-server).";
 
     private static readonly string[] Short = ["bench", "next", "--seconds", "1", "--warm-up", "0.1", "--callers"];
 
@@ -77,7 +76,7 @@ public sealed class BenchTests
     [Fact]
     public async Task Beside_etcd_it_tells_the_ratio()
     {
-        Assert.SkipUnless(IsInPath("etcd"), NoEtcd);
+        Prerequisite.RequirePrograms("etcd");
         var told = await BenchmarkAsync("etcd", "--seconds", "1", "--warm-up", "0.1", "--callers", "4", "--rounds", "2");
         foreach (var load in new[] { "ordo", "etcd" })
         {
@@ -92,7 +91,11 @@ public sealed class BenchTests
     [InlineData(9, "etcd")] // A shell keeps each process of etcd.
     public async Task A_stop_in_the_middle_ends_the_members_and_removes_their_data(int expected, params string[] verb)
     {
-        Assert.SkipUnless(verb is not ["etcd"] || IsInPath("etcd"), NoEtcd);
+        if (verb is ["etcd"])
+        {
+            Prerequisite.RequirePrograms("etcd");
+        }
+
         using var folder = new TemporaryFolder();
         var program = verb is ["etcd"] ? Benchmarks : Repository.Ordo;
 
@@ -132,7 +135,7 @@ public sealed class BenchTests
     [Fact]
     public async Task Members_with_their_data_in_memory_are_not_measured()
     {
-        Assert.SkipUnless(Directory.Exists("/dev/shm"), "This machine has no /dev/shm.");
+        Prerequisite.Require(Directory.Exists("/dev/shm"), "the directory /dev/shm");
         var data = $"/dev/shm/ordo-e2e-{Guid.NewGuid():N}";
         await using var cluster = await UpCluster.StartAsync(1, "--data", data);
         (await cluster.OrdoAsync("bench", "next", "--server", cluster.Member(1).Address)).SaysOnly(1, $"The data of {cluster.Member(1).Address} is in memory (tmpfs)");
@@ -142,7 +145,7 @@ public sealed class BenchTests
     [Fact]
     public async Task Memory_is_no_disk()
     {
-        Assert.SkipUnless(Directory.Exists("/dev/shm"), "This machine has no /dev/shm.");
+        Prerequisite.Require(Directory.Exists("/dev/shm"), "the directory /dev/shm");
         (await RunningProgram.RunOrdoAsync(Path.GetTempPath(), "bench", "next", "--data", "/dev/shm/not-there")).SaysOnly(1, "'/dev/shm/not-there' is in memory (tmpfs)", "--data");
         Assert.False(Directory.Exists("/dev/shm/not-there"));
     }
@@ -184,7 +187,4 @@ public sealed class BenchTests
     private static JsonElement Read(string line) => JsonDocument.Parse(line).RootElement;
 
     private static (int Callers, string? At) Run(JsonElement result) => (result.GetProperty("callers").GetInt32(), result.GetProperty("at").GetString());
-
-    private static bool IsInPath(string program) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(folder => File.Exists(Path.Combine(folder, program)));
 }

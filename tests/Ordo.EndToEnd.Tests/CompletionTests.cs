@@ -54,8 +54,8 @@ public sealed class CompletionTests
     [InlineData("zsh", "zsh -i")]
     public async Task A_shell_takes_the_script_and_completes_what_is_typed_in_a_terminal(string shell, string start)
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/script"), "There is no script(1) to make a terminal with.");
-        Assert.SkipUnless(File.Exists($"/usr/bin/{shell}"), $"{shell} is not installed.");
+        Prerequisite.RequirePrograms("script");
+        Prerequisite.RequirePrograms(shell);
         using var folder = new TemporaryFolder();
         File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.Ordo);
         await File.WriteAllTextAsync(Path.Combine(folder.Path, ".zshrc"), $"source <(./ordo completion {shell})\nPS1='> '\n", TestContext.Current.CancellationToken);

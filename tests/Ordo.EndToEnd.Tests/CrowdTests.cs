@@ -5,7 +5,6 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>More clients than there is room for, and clients that leave as they like.</summary>
-[Collection(nameof(Measured))]
 public sealed class CrowdTests
 {
     [Fact]

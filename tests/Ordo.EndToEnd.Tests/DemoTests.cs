@@ -46,7 +46,7 @@ public sealed class DemoTests
     [Fact]
     public async Task In_a_terminal_of_80_columns_it_is_drawn()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/script"), "There is no script(1) to make a terminal with.");
+        Prerequisite.RequirePrograms("script");
         var typed = $"stty cols 80 rows 24; exec {Repository.Ordo} {string.Join(' ', Short)}";
         var drawn = string.Join('\n', (await RunningProgram.RunAsync(Path.GetTempPath(), "/usr/bin/script", ["-qec", typed, "/dev/null"])).Succeeded());
         Assert.Contains("│ member │", drawn, StringComparison.Ordinal);

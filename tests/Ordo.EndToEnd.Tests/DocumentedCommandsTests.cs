@@ -65,7 +65,11 @@ public sealed partial class DocumentedCommandsTests
         var commands = BlocksOf("docs/BENCHMARKS.md").SelectMany(block => block.Commands);
         var command = Assert.Single(commands, command => command.StartsWith($"{verb} ", StringComparison.Ordinal));
         var needsPeers = verb.EndsWith("etcd", StringComparison.Ordinal) || verb.EndsWith("topics", StringComparison.Ordinal);
-        Assert.SkipUnless(!needsPeers || (File.Exists("/usr/bin/etcd") && File.Exists("/usr/bin/redis-server")), "etcd or Redis is not installed (packages etcd-server, redis-server).");
+        if (needsPeers)
+        {
+            Prerequisite.RequirePrograms("etcd", "redis-server");
+        }
+
         var built = command.Replace(Benchmarks, Repository.Built("Ordo.Benchmarks", "Ordo.Benchmarks"), StringComparison.Ordinal);
         var seconds = verb.EndsWith("readers", StringComparison.Ordinal) ? "--seconds 1" : "--seconds 1 --warm-up 0.1 --rounds 1";
         var shortened = Ids().Replace(Callers().Replace(Seconds().Replace(built, seconds), "--callers 8"), "--ids 2000");

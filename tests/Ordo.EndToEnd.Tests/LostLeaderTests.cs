@@ -4,7 +4,6 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>How members notice that another one is gone, or that they lack what they need themselves.</summary>
-[Collection(nameof(Measured))]
 public sealed class LostLeaderTests
 {
     /// <summary>Below the election time-out of these members: only the closed connections can have told them.</summary>

@@ -8,6 +8,7 @@ using Ordo.EndToEnd.Tests.MainJob;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>Members of an earlier build and of today's in one cluster, as while it is updated member by member (PROMISES 22).</summary>
+[Tier(TestTier.All)]
 public sealed class MixedVersionsTests
 {
     private const string Sequence = "invoices";

@@ -3,6 +3,7 @@ using Ordo.EndToEnd.Tests.Machines;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>The recipes of docs/operations, typed one after the other on three machines with a systemd of their own.</summary>
+[Tier(TestTier.All)]
 public sealed class RecipesTests
 {
     private const string Download = "ordo-0.1.0-linux-x64";

@@ -5,7 +5,6 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>How <c>ordo up</c> ends.</summary>
-[Collection(nameof(Measured))]
 public sealed class StopTests
 {
     /// <summary>No timed test: far above the 5 s that DESIGN promises, which the figures that are told are held against; only a stop that hangs meets this.</summary>
@@ -24,7 +23,7 @@ public sealed class StopTests
         Assert.Equal(0, await cluster.Up.StopAsync());
         var took = Stopwatch.GetElapsedTime(asked);
 
-        Notes.Tell($"stop{string.Concat(options)}.txt", [$"stop of up {string.Join(' ', options)}: {took.TotalMilliseconds:0} ms (bar: 5000 ms)"]);
+        Notes.Write($"stop{string.Concat(options)}.txt", [$"stop of up {string.Join(' ', options)}: {took.TotalMilliseconds:0} ms (bar: 5000 ms)"]);
         Assert.True(MemberPorts.AreFree(cluster.Members), "Somebody still listens.");
         Assert.True(took < StopLimit, $"The stop took {took}.");
         Assert.DoesNotContain(cluster.Up.Output, line => line.Contains("\"ended\"", StringComparison.Ordinal));

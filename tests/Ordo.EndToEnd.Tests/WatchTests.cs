@@ -37,7 +37,7 @@ public sealed class WatchTests
     [Fact]
     public async Task In_a_terminal_a_line_below_the_ids_tells_how_it_goes()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/script"), "There is no script(1) to make a terminal with.");
+        Prerequisite.RequirePrograms("script");
         await using var cluster = await UpCluster.StartAsync(1);
         var typed = $"stty cols 80; exec {Repository.Ordo} next invoices --watch --interval 0.05 --server {cluster.Member(1).Address}";
         await using var terminal = RunningProgram.Start(cluster.Folder, "/usr/bin/script", ["-qec", typed, "/dev/null"]);

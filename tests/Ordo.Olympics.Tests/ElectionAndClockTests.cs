@@ -31,8 +31,7 @@ public sealed class ElectionAndClockTests
     [Fact]
     public void One_leads_whoever_dies_at_whatever_message_and_all_have_its_time()
     {
-        var first = (ulong)Random.Shared.NextInt64();
-        for (var seed = first; seed < first + 2000; seed++)
+        foreach (var seed in TestSeed.Range(0, TestRun.Rounds(defaultTier: 500, higherTiers: 2000)))
         {
             new World(seed).Run();
         }

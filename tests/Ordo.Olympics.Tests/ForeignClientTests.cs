@@ -1,6 +1,7 @@
 namespace Ordo.Olympics.Tests;
 
 /// <summary>Whoever speaks the interface of the specification can use the games.</summary>
+[Tier(TestTier.Integration)]
 public sealed class ForeignClientTests(ForeignClientTests.WithoutRaffle games) : IClassFixture<ForeignClientTests.WithoutRaffle>
 {
     [Fact]

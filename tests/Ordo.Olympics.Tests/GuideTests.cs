@@ -1,6 +1,7 @@
 namespace Ordo.Olympics.Tests;
 
 /// <summary>What the guide tells a reader to type works, typed in a shell in the order of the page.</summary>
+[Tier(TestTier.Integration)]
 public sealed class GuideTests(OneCommand games) : IClassFixture<OneCommand>
 {
     [Fact]

@@ -7,6 +7,7 @@ using Ordo.Olympics.Faces;
 namespace Ordo.Olympics.Tests;
 
 /// <summary>Any server may die under load, and come back: nobody loses a medal that was acknowledged.</summary>
+[Tier(TestTier.Integration)]
 public sealed class KillTests(RunningGames games) : IClassFixture<RunningGames>
 {
     private const int Callers = 4;
@@ -21,9 +22,7 @@ public sealed class KillTests(RunningGames games) : IClassFixture<RunningGames>
     [Fact]
     public Task Twenty_deaths_of_any_servers_lose_nothing()
     {
-        var seed = Random.Shared.Next();
-        TestContext.Current.SendDiagnosticMessage($"seed {seed}");
-        var random = new Random(seed);
+        var random = new Random(TestSeed.Get());
         return CountWhileAsync(async () =>
         {
             for (var death = 0; death < 20; death++)

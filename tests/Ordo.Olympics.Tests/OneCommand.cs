@@ -7,7 +7,7 @@ namespace Ordo.Olympics.Tests;
 public sealed class OneCommand : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new();
-    private readonly Peers _peers = new();
+    private readonly Peers _peers = new(seconds: Until.Limit.TotalSeconds);
     private readonly int _first = FreePorts.Range(RunningGames.Ports);
     private RunningProgram? _up;
 

@@ -9,8 +9,7 @@ public sealed class RequestOrderTests
     [Fact]
     public void All_have_the_same_order_whoever_comes_or_dies_at_whatever_message()
     {
-        var first = (ulong)Random.Shared.NextInt64();
-        for (var seed = first; seed < first + 2000; seed++)
+        foreach (var seed in TestSeed.Range(0, TestRun.Rounds(defaultTier: 500, higherTiers: 2000)))
         {
             new World(seed).Run();
         }

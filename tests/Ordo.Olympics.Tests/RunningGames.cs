@@ -12,7 +12,7 @@ public class RunningGames : IAsyncLifetime
 
     private readonly TemporaryFolder _folder = new();
     private readonly Dictionary<string, RunningProgram> _servers = [];
-    private readonly Peers _peers = new();
+    private readonly Peers _peers = new(seconds: 10);
     private readonly int _first = FreePorts.Range(Ports);
 
     public string Dispatcher => $"127.0.0.1:{_first}";

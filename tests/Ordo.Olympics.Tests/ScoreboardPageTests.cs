@@ -5,6 +5,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Ordo.Olympics.Tests;
 
 /// <summary>The pages as Chromium shows them, of servers that one command has started.</summary>
+[Tier(TestTier.Integration)]
 public sealed class ScoreboardPageTests(Chromium chromium, OneCommand games) : IClassFixture<Chromium>, IClassFixture<OneCommand>
 {
     [Fact]

@@ -16,7 +16,7 @@ public sealed class TierTests : IAsyncLifetime
 {
     private const string Secret = "3f7ec58a7fb3617730d1d458de624044";
 
-    private readonly Peers _peers = new();
+    private readonly Peers _peers = new(seconds: Until.Limit.TotalSeconds);
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly List<IAsyncDisposable> _running = [];
     private readonly List<string> _frontEnds = [];

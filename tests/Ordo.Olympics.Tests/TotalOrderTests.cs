@@ -9,8 +9,7 @@ public sealed class TotalOrderTests
     [Fact]
     public void All_have_the_same_order_whoever_dies_at_whatever_message()
     {
-        var first = (ulong)Random.Shared.NextInt64();
-        for (var seed = first; seed < first + 3000; seed++)
+        foreach (var seed in TestSeed.Range(0, TestRun.Rounds(defaultTier: 500, higherTiers: 3000)))
         {
             new World(seed).Run();
         }

@@ -6,6 +6,7 @@ using Ordo.Chord.Tests.Registry;
 namespace Ordo.Chord.Tests.Classic;
 
 /// <summary>Our registry with programs that others wrote against the spec.</summary>
+[Tier(TestTier.Integration)]
 public sealed class PythonPeerTests : IDisposable
 {
     private readonly TemporaryFolder _directory = new();

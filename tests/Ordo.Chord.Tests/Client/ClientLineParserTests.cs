@@ -81,7 +81,7 @@ public sealed class ClientLineParserTests
     [Fact]
     public void No_line_breaks_it()
     {
-        var seed = Random.Shared.Next();
+        var seed = TestSeed.Get();
         var random = new Random(seed);
         string[] parts = ["save", "find", "remove", "connect", " ", "\"", "\u201C", "\u201D", "\u201E", "x", "\ud83d\udddd", "\t"];
         for (var i = 0; i < 20_000; i++)

@@ -51,6 +51,7 @@ public sealed class ClientSessionTests : IDisposable
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task It_talks_to_a_registry_and_nodes_of_another_implementation()
     {
         var (registry, nodes) = (FreeAddress.Take(), Enumerable.Range(0, 6).Select(_ => FreeAddress.Take()).ToArray());

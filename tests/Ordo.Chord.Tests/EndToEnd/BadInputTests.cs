@@ -4,6 +4,7 @@ using Ordo.Chord.Tests.Hosting;
 namespace Ordo.Chord.Tests.EndToEnd;
 
 /// <summary>What makes no sense, or cannot be done, is one line that says what to do, and the right exit code.</summary>
+[Tier(TestTier.Integration)]
 public sealed class BadInputTests : IDisposable
 {
     private readonly TemporaryFolder _directory = new();

@@ -1,6 +1,7 @@
 namespace Ordo.Chord.Tests.EndToEnd;
 
 /// <summary>What the guide tells a reader to type works, typed in a shell in the order of the page.</summary>
+[Tier(TestTier.Integration)]
 public sealed class GuideTests : IDisposable
 {
     private const string Page = "systems/Ordo.Chord/docs/GUIDE.md";

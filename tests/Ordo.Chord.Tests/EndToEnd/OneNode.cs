@@ -15,22 +15,18 @@ internal sealed class OneNode : IAsyncDisposable
     public string Address { get; }
 
     /// <summary>Starts it.</summary>
-    public static async Task<OneNode> StartAsync()
+    public static Task<OneNode> StartAsync() => TestSetup.RetryAsync(async () =>
     {
-        // Another process may take a port between the choice and the bind: take another one then.
-        for (var attempt = 0; ; attempt++)
+        var address = FreeAddress.Take();
+        try
         {
-            var address = FreeAddress.Take();
-            try
-            {
-                return new OneNode(await NodeServer.StartAsync(new NodeServerOptions(address), TextWriter.Null, _ => { }, TestContext.Current.CancellationToken), address.ToString());
-            }
-            catch (PortException) when (attempt < 20)
-            {
-                // It is taken.
-            }
+            return new OneNode(await NodeServer.StartAsync(new NodeServerOptions(address), TextWriter.Null, _ => { }, TestContext.Current.CancellationToken), address.ToString());
         }
-    }
+        catch (PortException failure)
+        {
+            throw new TestSetupException(failure.Message, failure);
+        }
+    });
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _server.DisposeAsync();

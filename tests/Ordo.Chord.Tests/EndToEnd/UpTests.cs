@@ -6,6 +6,7 @@ using Ordo.Chord.Tests.Registry;
 namespace Ordo.Chord.Tests.EndToEnd;
 
 /// <summary>Whole rings of real processes, as a user starts and uses them.</summary>
+[Tier(TestTier.Integration)]
 public sealed class UpTests : IDisposable
 {
     private readonly TemporaryFolder _directory = new();
@@ -13,6 +14,7 @@ public sealed class UpTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
+    [Tier(TestTier.Default)]
     public async Task A_text_outlives_the_process_that_owned_it()
     {
         await using var ring = await RingOfProcesses.StartAsync(_directory.Path, 4);

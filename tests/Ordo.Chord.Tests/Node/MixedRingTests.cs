@@ -6,6 +6,7 @@ using Ordo.Chord.Tests.Registry;
 namespace Ordo.Chord.Tests.Node;
 
 /// <summary>Nodes of ours and nodes that others wrote against the spec, in one ring (specs/s08 §8).</summary>
+[Tier(TestTier.Integration)]
 public sealed class MixedRingTests : IDisposable
 {
     private readonly TemporaryFolder _directory = new();
@@ -67,9 +68,7 @@ public sealed class MixedRingTests : IDisposable
     /// <summary>Saves keys of letters only through any node; each says that it went where it belongs.</summary>
     private static async Task<IReadOnlyList<string>> SaveAsync(MixedRing ring, int count)
     {
-        var seed = Random.Shared.Next();
-        TestContext.Current.SendDiagnosticMessage($"seed {seed}");
-        var random = new Random(seed);
+        var random = new Random(TestSeed.Get());
         var keys = Enumerable.Range(0, count).Select(_ => new string(random.GetItems("abcdefghijklmnopqrstuvwxyz".AsSpan(), 12))).ToList();
         foreach (var key in keys)
         {

@@ -53,9 +53,7 @@ public sealed class OddTalkerTests : IAsyncLifetime
     [Fact]
     public async Task Messages_of_every_kind_from_strangers_and_in_the_name_of_others_break_nothing()
     {
-        var seed = Random.Shared.Next();
-        TestContext.Current.TestOutputHelper!.WriteLine($"seed {seed}");
-        var any = new AnyMessage(new Random(seed));
+        var any = new AnyMessage(new Random(TestSeed.Get()));
         var (self, other) = ((await _ring[0].StandAsync())[0].Self, (await _ring[1].StandAsync())[0].Self);
         NodeRef[] names = [other, other with { Id = RingId.Zero }, new NodeRef(self.Id, other.Address)];
         foreach (var name in names)

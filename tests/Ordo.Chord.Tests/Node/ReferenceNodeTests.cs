@@ -9,6 +9,7 @@ using Ordo.CommandLine;
 namespace Ordo.Chord.Tests.Node;
 
 /// <summary>Our nodes on one ring with nodes, registries and clients that others wrote against the spec, in Python.</summary>
+[Tier(TestTier.Integration)]
 public sealed class ReferenceNodeTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly RingSpace Space = new(5, KeyHash.Adler32);

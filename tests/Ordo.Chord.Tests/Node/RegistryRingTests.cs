@@ -66,9 +66,7 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task Keys_follow_the_nodes_that_come_and_leave()
     {
-        var seed = Random.Shared.Next();
-        output.WriteLine($"seed {seed}");
-        var random = new Random(seed);
+        var random = new Random(TestSeed.Get());
         await using var registry = await RegistryUnderTest.StartAsync(_directory["data"], bits: 16);
         await using var ring = await RunningRing.RegisteredAsync(registry.Address, 4);
         var keys = Enumerable.Range(0, 200).Select(i => $"{i} {random.Next():x}").ToList();

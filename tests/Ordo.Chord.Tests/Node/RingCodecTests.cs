@@ -15,8 +15,7 @@ public sealed class RingCodecTests(ITestOutputHelper output)
     [Fact]
     public void Every_kind_of_message_arrives_as_it_was_sent()
     {
-        var seed = Random.Shared.Next();
-        output.WriteLine($"seed {seed}");
+        var seed = TestSeed.Get();
         foreach (var chosen in new[] { 1, seed })
         {
             var any = new AnyMessage(new Random(chosen));
@@ -39,8 +38,7 @@ public sealed class RingCodecTests(ITestOutputHelper output)
     [Fact]
     public void Bytes_that_are_no_message_are_refused_and_harm_nobody()
     {
-        var seed = Random.Shared.Next();
-        output.WriteLine($"seed {seed}");
+        var seed = TestSeed.Get();
         foreach (var chosen in new[] { 1, seed })
         {
             var random = new Random(chosen);

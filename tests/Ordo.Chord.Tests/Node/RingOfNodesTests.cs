@@ -7,7 +7,7 @@ using Ordo.CommandLine;
 namespace Ordo.Chord.Tests.Node;
 
 /// <summary>Nodes over real connections, in a ring without a registry.</summary>
-public sealed class RingOfNodesTests(ITestOutputHelper output)
+public sealed class RingOfNodesTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -144,8 +144,6 @@ public sealed class RingOfNodesTests(ITestOutputHelper output)
 
     private Random Seeded()
     {
-        var seed = Random.Shared.Next();
-        output.WriteLine($"seed {seed}");
-        return new Random(seed);
+        return new Random(TestSeed.Get());
     }
 }

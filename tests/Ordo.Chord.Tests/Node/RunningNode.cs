@@ -59,27 +59,25 @@ internal sealed class RunningNode : IAsyncDisposable
     public async Task<int> IdAsync() => (await Classic.GetFingerTableAsync(TestContext.Current.CancellationToken)).Id;
 
     /// <summary>Starts one on a free port.</summary>
-    public static async Task<RunningNode> StartAsync(Func<HostAndPort, NodeServerOptions> options)
+    public static Task<RunningNode> StartAsync(Func<HostAndPort, NodeServerOptions> options) => TestSetup.RetryAsync(async () =>
     {
-        // Another process may take a port between the choice and the bind: take another one then.
-        for (var attempt = 0; ; attempt++)
+        var node = new RunningNode(FreeAddress.Take());
+        try
         {
-            var node = new RunningNode(FreeAddress.Take());
-            try
-            {
-                node.Server = await NodeServer.StartAsync(options(node.Address), new Locked(node._output), node._told.Enqueue, TestContext.Current.CancellationToken);
-                return node;
-            }
-            catch (Exception failure)
-            {
-                node.DisposeClients();
-                if (failure is not PortException || attempt == 20)
-                {
-                    throw;
-                }
-            }
+            node.Server = await NodeServer.StartAsync(options(node.Address), new Locked(node._output), node._told.Enqueue, TestContext.Current.CancellationToken);
+            return node;
         }
-    }
+        catch (PortException failure)
+        {
+            node.DisposeClients();
+            throw new TestSetupException(failure.Message, failure);
+        }
+        catch
+        {
+            node.DisposeClients();
+            throw;
+        }
+    });
 
     /// <summary>All its places with those before and behind them, as it sees them.</summary>
     public Task<(NodeRef Self, NodeRef? Before, NodeRef Behind)[]> StandAsync() =>

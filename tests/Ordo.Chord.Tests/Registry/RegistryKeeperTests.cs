@@ -16,7 +16,7 @@ public sealed class RegistryKeeperTests
     [Fact]
     public void A_crash_in_the_middle_of_a_change_leaves_the_table_before_or_after_it()
     {
-        var seed = (ulong)Random.Shared.NextInt64();
+        var seed = (ulong)TestSeed.Get();
         var random = new SeededRandom(seed);
         for (var run = 0; run < 300; run++)
         {

@@ -36,28 +36,26 @@ internal sealed class RegistryUnderTest : IAsyncDisposable
     /// <summary>The lines on standard error.</summary>
     public string[] Told => [.. _told.All];
 
-    public static async Task<RegistryUnderTest> StartAsync(string data, int bits = 5, bool forgets = false, FailureDetectorOptions? detector = null)
+    public static Task<RegistryUnderTest> StartAsync(string data, int bits = 5, bool forgets = false, FailureDetectorOptions? detector = null) => TestSetup.RetryAsync(async () =>
     {
-        // Another process may take a port between the choice and the bind: take another one then.
-        for (var attempt = 0; ; attempt++)
+        var registry = new RegistryUnderTest(FreeAddress.Take());
+        var options = new RegistryOptions(registry.Address, bits, data) { ForgetsDeadRing = forgets, Detector = detector ?? Patient };
+        try
         {
-            var registry = new RegistryUnderTest(FreeAddress.Take());
-            var options = new RegistryOptions(registry.Address, bits, data) { ForgetsDeadRing = forgets, Detector = detector ?? Patient };
-            try
-            {
-                registry.Server = await RegistryServer.StartAsync(options, registry._output.Add, registry._told.Add);
-                return registry;
-            }
-            catch (Exception failure)
-            {
-                registry.Peer.Dispose();
-                if (failure is not PortException || attempt == 20)
-                {
-                    throw;
-                }
-            }
+            registry.Server = await RegistryServer.StartAsync(options, registry._output.Add, registry._told.Add);
+            return registry;
         }
-    }
+        catch (PortException failure)
+        {
+            registry.Peer.Dispose();
+            throw new TestSetupException(failure.Message, failure);
+        }
+        catch
+        {
+            registry.Peer.Dispose();
+            throw;
+        }
+    });
 
     /// <summary>Waits until the table is as it should be.</summary>
     public async Task<RegistryTable> WaitAsync(Func<RegistryTable, bool> condition)

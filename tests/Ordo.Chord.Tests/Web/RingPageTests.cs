@@ -5,6 +5,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Ordo.Chord.Tests.Web;
 
 /// <summary>The page as Chromium shows it. <see cref="Shown"/> fails a test whose page had an error, wrote to the console or wanted what its policy forbids.</summary>
+[Tier(TestTier.Integration)]
 public sealed class RingPageTests(Chromium chromium) : IClassFixture<Chromium>
 {
     // The ring of specs/s08 §4.

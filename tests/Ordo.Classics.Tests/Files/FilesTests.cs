@@ -3,6 +3,7 @@ using System.Net.Sockets;
 namespace Ordo.Classics.Tests.Files;
 
 /// <summary>The checks of specs/s03 §10, by clients that share nothing with Ordo.</summary>
+[Tier(TestTier.Integration)]
 public sealed class FilesTests : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -83,6 +84,7 @@ public sealed class FilesTests : IAsyncDisposable
     }
 
     [Fact]
+    [Tier(TestTier.Default)]
     public async Task The_interactive_client_prints_as_published()
     {
         await StartAsync(0, 1);

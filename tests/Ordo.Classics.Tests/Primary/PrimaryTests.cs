@@ -5,6 +5,7 @@ using System.Text;
 namespace Ordo.Classics.Tests.Primary;
 
 /// <summary>The checks of specs/s02 §9, by clients that share nothing with Ordo.</summary>
+[Tier(TestTier.Integration)]
 public sealed class PrimaryTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -40,6 +41,18 @@ public sealed class PrimaryTests : IDisposable
         Assert.Equal([4, 5, 6], (await AskAsync(3, _client)).Select(answer => answer.Id));
         var client = await RunningProgram.RunOrdoAsync(_folder.Path, "classic", "primary", "client", "127.0.0.1", $"{_client + 2}");
         Assert.Equal(["Current ID is : 7 "], client.Succeeded());
+    }
+
+    [Fact]
+    [Tier(TestTier.Default)]
+    public async Task Each_server_gives_the_command_line_client_the_next_id()
+    {
+        await using var servers = await StartAsync();
+        for (var server = 0; server < 3; server++)
+        {
+            var client = await RunningProgram.RunOrdoAsync(_folder.Path, "classic", "primary", "client", "127.0.0.1", $"{_client + server}");
+            Assert.Equal([$"Current ID is : {server + 1} "], client.Succeeded());
+        }
     }
 
     [Theory]

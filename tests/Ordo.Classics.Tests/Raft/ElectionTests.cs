@@ -3,7 +3,7 @@ using Ordo.Machine;
 namespace Ordo.Classics.Tests.Raft;
 
 /// <summary>Elections by the thousand (specs/s09 §9), in no time.</summary>
-public sealed class ElectionTests(ITestOutputHelper output)
+public sealed class ElectionTests
 {
     private const int Elections = 1000;
 
@@ -12,8 +12,7 @@ public sealed class ElectionTests(ITestOutputHelper output)
     [InlineData(5)]
     public void A_thousand_forced_elections_have_one_leader_a_term_and_lose_no_value(int count)
     {
-        var seed = (ulong)Random.Shared.NextInt64();
-        output.WriteLine($"seed {seed}");
+        var seed = (ulong)TestSeed.Get();
         var servers = new SimulatedServers(count, seed);
         var writes = new List<Task<bool>>();
         for (var election = 0; election < Elections; election++)

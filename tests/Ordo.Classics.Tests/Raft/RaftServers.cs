@@ -10,8 +10,8 @@ internal sealed class RaftServers : IAsyncDisposable
 
     private readonly TemporaryFolder _folder = new();
     private readonly Dictionary<int, RunningProgram> _running = [];
-    private readonly RunningProgram _client = Python.Start("Raft/raft_peer.py", Needs, "client");
     private readonly int _port;
+    private RunningProgram? _client;
 
     /// <summary>Configures some servers, and starts the first of them.</summary>
     public RaftServers(int count, int? started = null)
@@ -75,6 +75,7 @@ internal sealed class RaftServers : IAsyncDisposable
     /// <returns>The answer as JSON; for a call that failed its code and text.</returns>
     public async Task<string> CallAsync(int id, string method, object? request = null)
     {
+        _client ??= Python.Start("Raft/raft_peer.py", Needs, "client");
         await _client.TypeAsync($"{AddressOf(id)} {method} {JsonSerializer.Serialize(request ?? new object())}");
         return await _client.NextAsync(_ => true);
     }
@@ -86,7 +87,11 @@ internal sealed class RaftServers : IAsyncDisposable
             await server.DisposeAsync();
         }
 
-        await _client.DisposeAsync();
+        if (_client is not null)
+        {
+            await _client.DisposeAsync();
+        }
+
         _folder.Dispose();
     }
 }

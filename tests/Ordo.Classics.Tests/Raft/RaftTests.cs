@@ -1,7 +1,8 @@
 namespace Ordo.Classics.Tests.Raft;
 
 /// <summary>The checks of specs/s09 §9 with real servers, by clients and a server that share nothing with Ordo.</summary>
-public sealed class RaftTests(ITestOutputHelper output)
+[Tier(TestTier.Integration)]
+public sealed class RaftTests
 {
     [Fact]
     public async Task A_leader_is_elected_and_each_server_tells_its_way_in_the_published_lines()
@@ -49,6 +50,7 @@ public sealed class RaftTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Tier(TestTier.Default)]
     public async Task A_killed_leader_is_replaced()
     {
         await using var servers = new RaftServers(3);
@@ -132,9 +134,7 @@ public sealed class RaftTests(ITestOutputHelper output)
     public async Task Five_servers_keep_every_committed_value_while_some_are_suspended()
     {
         const int Writes = 60;
-        var seed = Random.Shared.Next();
-        output.WriteLine($"seed {seed}");
-        var random = new Random(seed);
+        var random = new Random(TestSeed.Get());
         await using var servers = new RaftServers(5);
         await servers.LeaderAsync();
         for (var write = 0; write < Writes; write++)

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 namespace Ordo.Classics.Tests.Sequencer;
 
 /// <summary>The checks of specs/s01 §9, by clients that share nothing with Ordo.</summary>
+[Tier(TestTier.Integration)]
 public sealed class SequencerTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -73,6 +74,7 @@ public sealed class SequencerTests : IDisposable
     }
 
     [Fact]
+    [Tier(TestTier.Default)]
     public async Task The_interactive_client_asks_with_get_and_ignores_everything_else()
     {
         await using var sequencer = await StartAsync(servers: 1);

@@ -92,23 +92,20 @@ internal sealed class FakeMember : IAsyncDisposable
     /// <summary>Calls that are under way, except for streams.</summary>
     public int OpenCalls => Volatile.Read(ref _calls);
 
-    public static async Task<FakeMember> StartAsync(FakeCluster cluster, int id = 1, int? port = null)
+    public static Task<FakeMember> StartAsync(FakeCluster cluster, int id = 1, int? port = null) => TestSetup.RetryAsync(async () =>
     {
-        for (var attempt = 0; ; attempt++)
+        var member = new FakeMember(cluster, id) { Port = port ?? FreePorts.Tcp() };
+        try
         {
-            var member = new FakeMember(cluster, id) { Port = port ?? Random.Shared.Next(20_000, 32_000) };
-            try
-            {
-                await member.ListenAsync();
-                cluster.Members.Add(member);
-                return member;
-            }
-            catch (IOException e) when (e.InnerException is AddressInUseException && attempt < 20)
-            {
-                // Another process took the port meanwhile.
-            }
+            await member.ListenAsync();
+            cluster.Members.Add(member);
+            return member;
         }
-    }
+        catch (IOException failure) when (failure.InnerException is AddressInUseException)
+        {
+            throw new TestSetupException(failure.Message, failure);
+        }
+    });
 
     /// <summary>Listens, for the first time or again.</summary>
     public async Task ListenAsync()

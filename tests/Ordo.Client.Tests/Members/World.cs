@@ -56,8 +56,7 @@ internal sealed class World : IAsyncDisposable
 
     public static OrdoClient ClientOf(OrdoClientOptions options, Random? random = null, FastClock? clock = null)
     {
-        var seed = Random.Shared.Next();
-        TestContext.Current.TestOutputHelper?.WriteLine($"seed {seed}");
+        var seed = TestSeed.Get();
         var settings = ClientSettings.Of(options, clock ?? new FastClock(), random ?? new LockedRandom(seed));
         return new OrdoClient(settings with { ConnectTimeout = Long, CompareTimeout = Long, EndTimeout = Long });
     }

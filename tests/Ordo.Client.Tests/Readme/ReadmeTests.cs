@@ -9,13 +9,12 @@ public sealed partial class ReadmeTests
     /// <summary>How long a match may take, in ms of real time: far above what a loaded machine needs, it only ends one that would never end.</summary>
     private const int MatchLimitMs = 60_000;
 
-    private static readonly string Root = RootOf(AppContext.BaseDirectory);
-    private static readonly string Readme = File.ReadAllText(Path.Combine(Root, "src", "Ordo.Client", "README.md"));
+    private static readonly string Readme = File.ReadAllText(Path.Combine(Repository.Root, "src", "Ordo.Client", "README.md"));
 
     [Fact]
     public void Every_block_of_code_is_one_that_was_compiled()
     {
-        var source = File.ReadAllText(Path.Combine(Root, "tests", "Ordo.Client.Tests", "Readme", "ReadmeSamples.cs"));
+        var source = File.ReadAllText(Path.Combine(Repository.Root, "tests", "Ordo.Client.Tests", "Readme", "ReadmeSamples.cs"));
         var compiled = Region().Matches(source).Select(region => Dedented(region.Groups["code"].Value));
         var shown = Block().Matches(Readme).Select(block => block.Groups["code"].Value);
         Assert.Equal(compiled, shown);
@@ -63,9 +62,6 @@ public sealed partial class ReadmeTests
         var indent = lines.Where(line => line.Trim().Length > 0).Min(line => line.Length - line.TrimStart().Length);
         return string.Join('\n', lines.Select(line => line.Length < indent ? line.Trim() : line[indent..]));
     }
-
-    private static string RootOf(string folder) =>
-        File.Exists(Path.Combine(folder, "Ordo.slnx")) ? folder : RootOf(Path.GetDirectoryName(folder) ?? throw new InvalidOperationException("No Ordo.slnx above the tests."));
 
     [GeneratedRegex(@"^ *#region [^\n]*\n(?<code>.*?)^ *#endregion$", RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture, MatchLimitMs)]
     private static partial Regex Region();

@@ -59,9 +59,7 @@ public sealed class CancellationTests
     [Fact]
     public async Task Whatever_is_cancelled_when_no_id_is_lost_track_of()
     {
-        var seed = Random.Shared.Next();
-        TestContext.Current.TestOutputHelper?.WriteLine($"seed {seed}");
-        var random = new Random(seed);
+        var random = new Random(TestSeed.Get());
         await using var world = await World.StartAsync(members: 2);
         var orders = world.Client.Sequence("orders");
         var known = new List<long>();

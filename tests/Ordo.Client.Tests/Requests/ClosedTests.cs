@@ -68,9 +68,7 @@ public sealed class ClosedTests
     [Fact]
     public async Task A_client_that_is_closed_at_once_while_it_connects_leaves_no_connection()
     {
-        var seed = Random.Shared.Next();
-        TestContext.Current.TestOutputHelper?.WriteLine($"seed {seed}");
-        var random = new Random(seed);
+        var random = new Random(TestSeed.Get());
         await using var member = await FakeMember.StartAsync(new FakeCluster());
         for (var round = 0; round < 50; round++)
         {

@@ -42,9 +42,7 @@ public sealed class RequestWindowTests
     [Fact]
     public void Any_order_of_answers_leaves_the_window_as_a_plain_set_would_be()
     {
-        var seed = Random.Shared.Next();
-        TestContext.Current.TestOutputHelper?.WriteLine($"seed {seed}");
-        var random = new Random(seed);
+        var random = new Random(TestSeed.Get());
         var waiting = new SortedDictionary<ulong, PendingNext>();
         for (var step = 0; step < 20_000; step++)
         {

@@ -23,9 +23,7 @@ internal static class EarlierBuild
     {
         using var source = new TemporaryFolder();
         var archive = source["source.tar"];
-        Assert.SkipUnless(
-            await TryRunAsync(Repository.Root, "git", "archive", "--output", archive, WithoutTopics),
-            $"needs git and the commit {WithoutTopics}, which a shallow checkout lacks (git fetch --unshallow)");
+        Prerequisite.Require(await TryRunAsync(Repository.Root, "git", "archive", "--output", archive, WithoutTopics), $"a git clone that has the commit {WithoutTopics} (git fetch --unshallow)");
         var making = $"{folder}.{Environment.ProcessId}";
         Assert.True(await TryRunAsync(source.Path, "tar", "-xf", archive, "--exclude=systems"), "The sources cannot be unpacked.");
         string[] quickly = ["-p:RunAnalyzers=false", "-nodeReuse:false"]; // Nodes that stay would hold the output open.

@@ -40,7 +40,7 @@ internal sealed class EtcdServers : IAsyncDisposable
     /// <param name="isSecure">Whether they speak TLS, and only to who shows their own certificate.</param>
     public static async Task<EtcdServers> StartAsync(int servers = 1, bool isSecure = false)
     {
-        Assert.SkipUnless((Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(folder => File.Exists(Path.Combine(folder, "etcdctl"))), "needs the packages etcd-server and etcd-client");
+        Prerequisite.RequirePrograms("etcd", "etcdctl");
         var etcd = new EtcdServers(servers, isSecure);
         for (var server = 0; server < servers; server++)
         {

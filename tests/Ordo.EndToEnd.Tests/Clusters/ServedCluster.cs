@@ -43,8 +43,8 @@ internal sealed class ServedCluster : IAsyncDisposable
     /// Starts all members of a new cluster, with that section of the configuration, and waits until they are ready. What is to be done to its folders before
     /// is done by <paramref name="prepare"/>; only the first ones are started when there is a number of them.
     /// </summary>
-    public static async Task<ServedCluster> StartAsync(
-        int members, IReadOnlyDictionary<string, int>? storage = null, Action<ServedCluster>? prepare = null, int? started = null)
+    public static Task<ServedCluster> StartAsync(
+        int members, IReadOnlyDictionary<string, int>? storage = null, Action<ServedCluster>? prepare = null, int? started = null) => TestSetup.RetryAsync(async () =>
     {
         var cluster = new ServedCluster(members, storage);
         try
@@ -58,9 +58,14 @@ internal sealed class ServedCluster : IAsyncDisposable
         catch
         {
             await cluster.DisposeAsync();
+            foreach (var process in cluster._running.Values)
+            {
+                process.ThrowIfPortWasTaken();
+            }
+
             throw;
         }
-    }
+    });
 
     /// <summary>The member of a number.</summary>
     public MemberApi Member(int id) => Members[id - 1];

@@ -13,7 +13,7 @@ internal sealed class SmallDisk : IDisposable
     public static SmallDisk MountAt(string path, int mebibytes)
     {
         Directory.CreateDirectory(path);
-        Assert.SkipWhen(Run("mount", "-t", "tmpfs", "-o", $"size={mebibytes}m", "none", path) != 0, "A file system cannot be mounted here.");
+        Prerequisite.Require(Run("mount", "-t", "tmpfs", "-o", $"size={mebibytes}m", "none", path) == 0, "permission to mount a file system");
         return new SmallDisk(path);
     }
 

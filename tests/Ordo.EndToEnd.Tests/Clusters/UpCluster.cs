@@ -35,7 +35,7 @@ internal sealed class UpCluster : IAsyncDisposable
     };
 
     /// <summary>Starts a new cluster and waits until all its members are ready.</summary>
-    public static async Task<UpCluster> StartAsync(int members = 3, params string[] options)
+    public static Task<UpCluster> StartAsync(int members = 3, params string[] options) => TestSetup.RetryAsync(async () =>
     {
         var cluster = new UpCluster(members, options);
         try
@@ -45,10 +45,11 @@ internal sealed class UpCluster : IAsyncDisposable
         }
         catch
         {
-            await cluster.DisposeAsync();
+            await cluster.StopAndDeleteAsync(waitForPorts: !cluster.Up.Exited.IsCompleted);
+            cluster.Up.ThrowIfPortWasTaken();
             throw;
         }
-    }
+    });
 
     /// <summary>The member of a number.</summary>
     public MemberApi Member(int id) => Members[id - 1];
@@ -121,11 +122,18 @@ internal sealed class UpCluster : IAsyncDisposable
     public Task ReadyAsync() => Up.LineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
 
     /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync() => StopAndDeleteAsync(waitForPorts: true);
+
+    /// <param name="waitForPorts">False if <c>up</c> failed to start, because another program may hold one of the ports.</param>
+    private async ValueTask StopAndDeleteAsync(bool waitForPorts)
     {
-        // Members end with `up`, however it ends; they hold their ports and files until then.
+        // The members end when `up` ends, and they hold their ports and files until then.
         await Up.DisposeAsync();
-        await Until.TrueAsync("the end of all members", () => MemberPorts.AreFree(_basePort, _count));
+        if (waitForPorts)
+        {
+            await Until.TrueAsync("the end of all members", () => MemberPorts.AreFree(_basePort, _count));
+        }
+
         foreach (var member in Members)
         {
             member.Dispose();

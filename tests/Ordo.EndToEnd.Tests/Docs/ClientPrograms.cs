@@ -4,14 +4,11 @@ namespace Ordo.EndToEnd.Tests.Docs;
 /// <summary>The programs of docs/CLIENTS.md, each made once in a folder of its own with the commands of the page.</summary>
 public sealed class ClientPrograms : IDisposable
 {
-    /// <summary>Where <c>./test</c> installs what docs/clients/node/package.json names.</summary>
-    private static readonly string NodeModules = Path.Combine(Repository.Root, "artifacts", "grpc-js", "node_modules");
-
     /// <summary>Succeeds where a language's program can be run; the others need what these tests have anyway.</summary>
     private static readonly Dictionary<string, string> Needs = new()
     {
         ["Python"] = "python3 -c 'import grpc, google.protobuf, grpc_tools'",
-        ["Node"] = $"command -v node && test -d {NodeModules}/@grpc/grpc-js",
+        ["Node"] = $"command -v node && test -d {GrpcJs.Modules}/@grpc/grpc-js",
         ["Java"] = "command -v javac && command -v protoc && command -v grpc_java_plugin && test -f /usr/share/java/grpc-netty.jar",
         ["Go"] = "command -v go && command -v protoc && command -v protoc-gen-go-grpc && test -d /usr/share/gocode/src/google.golang.org/grpc",
     };
@@ -47,8 +44,8 @@ public sealed class ClientPrograms : IDisposable
         {
             if (command == "npm install")
             {
-                // ./test has done that, at the versions of its lock file; a test that passes must not need the network.
-                Directory.CreateSymbolicLink(Path.Combine(folder.Path, "node_modules"), NodeModules);
+                // eng/install-test-deps has installed the packages from a lock file, so the test needs no network.
+                Directory.CreateSymbolicLink(Path.Combine(folder.Path, "node_modules"), GrpcJs.Modules);
             }
             else
             {

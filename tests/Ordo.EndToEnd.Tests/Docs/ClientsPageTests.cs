@@ -37,9 +37,9 @@ public sealed class ClientsPageTests(ClientPrograms programs) : IClassFixture<Cl
         static string DependenciesOf(params string[] package) =>
             JsonDocument.Parse(File.ReadAllText(Path.Combine([Repository.Root, .. package, "package.json"]))).RootElement.GetProperty("dependencies").GetRawText();
 
-        Assert.Equal(DependenciesOf("tests", "Ordo.Processes", "Node"), DependenciesOf("docs", "clients", "node"));
-        var script = File.ReadAllText(Path.Combine(Repository.Root, "test"));
-        var installed = ClientsPage.Sections.Where(section => section.Language is "Python" or "Java").SelectMany(section => section.Packages).ToList();
+        Assert.Equal(DependenciesOf("tests", "Ordo.TestSupport", "Node"), DependenciesOf("docs", "clients", "node"));
+        var script = File.ReadAllText(Path.Combine(Repository.Root, "eng", "install-test-deps"));
+        var installed = ClientsPage.Sections.Where(section => section.Language is "Python" or "Java" or "Go").SelectMany(section => section.Packages).ToList();
         Assert.NotEmpty(installed);
         Assert.All(installed, package => Assert.Contains(package, script, StringComparison.Ordinal));
     }
@@ -169,7 +169,7 @@ public sealed class ClientsPageTests(ClientPrograms programs) : IClassFixture<Cl
     private async Task<ClientsPage.Section> MadeAsync(string language)
     {
         var section = ClientsPage.Sections.Concat(ClientsPage.Messages).Single(section => section.Language == language);
-        Assert.SkipUnless(await programs.TryMakeAsync(section), $"{language}: its tools are not installed here; docs/CLIENTS.md names them.");
+        Prerequisite.Require(await programs.TryMakeAsync(section), $"the {language} tools that docs/CLIENTS.md names");
         return section;
     }
 }

@@ -42,7 +42,7 @@ public sealed partial class MovingTests
     [Fact]
     public async Task A_counter_of_Redis_is_locked_and_read_in_one_command()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/redis-server"), "Redis is not installed (package redis-server).");
+        Prerequisite.RequirePrograms("redis-server");
         using var folder = new TemporaryFolder();
         var port = $"{FreePorts.Tcp()}";
         await using var server = RunningProgram.Start(folder.Path, "/usr/bin/redis-server", ["--port", port, "--bind", "127.0.0.1", "--save", ""]);
@@ -60,7 +60,7 @@ public sealed partial class MovingTests
     [Fact]
     public async Task A_counter_of_etcd_is_locked_and_read_in_one_command()
     {
-        Assert.SkipUnless(File.Exists("/usr/bin/etcd") && File.Exists("/usr/bin/etcdctl"), "etcd is not installed (packages etcd-server and etcd-client).");
+        Prerequisite.RequirePrograms("etcd", "etcdctl");
         using var folder = new TemporaryFolder();
         var port = MemberPorts.Base(1);
         var (clients, peers) = ($"http://127.0.0.1:{port}", $"http://127.0.0.1:{port + 2}");

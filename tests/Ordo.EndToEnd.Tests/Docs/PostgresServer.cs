@@ -21,7 +21,7 @@ internal sealed class PostgresServer : IAsyncDisposable
     /// <summary>Starts one and waits until it answers; skips the test where it is not installed.</summary>
     public static async Task<PostgresServer> StartAsync()
     {
-        Assert.SkipUnless(Programs is not null && File.Exists("/usr/bin/setpriv"), "PostgreSQL is not installed (package postgresql).");
+        Prerequisite.Require(Programs is not null && File.Exists("/usr/bin/setpriv"), "the package postgresql");
         var server = new PostgresServer();
         try
         {

@@ -44,9 +44,9 @@ internal sealed class MachineRoom : IAsyncDisposable
     public static async Task<MachineRoom> StartAsync(int count)
     {
         var groups = File.ReadLines("/proc/mounts").Select(line => line.Split(' ')).FirstOrDefault(mount => mount[2] == "cgroup2")?[1];
-        Assert.SkipUnless(Environment.IsPrivilegedProcess && File.Exists(Systemd) && groups is not null, "needs root, systemd, and control groups of version 2");
+        Prerequisite.Require(Environment.IsPrivilegedProcess && File.Exists(Systemd) && groups is not null, "root, systemd and cgroup v2");
         var probe = await RunningProgram.RunAsync("/", "/usr/bin/unshare", ["--pid", "--fork", "--net", "--mount", "--uts", "--ipc", "--cgroup", "true"]);
-        Assert.SkipUnless(probe.ExitCode == 0, "needs namespaces, which this container may not make");
+        Prerequisite.Require(probe.ExitCode == 0, "permission to create namespaces");
         var room = new MachineRoom(groups!, count);
         foreach (var machine in Enumerable.Range(1, count))
         {

@@ -5,7 +5,6 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests.MainJob;
 
 /// <summary>What Ordo is for: ids without a gap while leaders are killed.</summary>
-[Collection(nameof(Measured))]
 public sealed class MainJobTests
 {
     private const string Sequence = "invoices";
@@ -20,7 +19,7 @@ public sealed class MainJobTests
     [Fact]
     public async Task Ids_are_consecutive_while_leaders_are_killed_and_after_all_members_are()
     {
-        var (kills, ids) = Notes.All ? (20, 100_000) : (3, 1_000);
+        var (kills, ids) = TestRun.Tier == TestTier.All ? (20, 100_000) : (3, 1_000);
         await using var cluster = await UpCluster.StartAsync(3, "--processes", "--restart");
         var began = Stopwatch.GetTimestamp();
         var callers = Enumerable.Range(0, cluster.Members.Count * CallersPerMember).Select(number => RestCaller.Create(number, cluster.Members, Sequence)).ToList();
@@ -35,7 +34,7 @@ public sealed class MainJobTests
 
         var gaps = killings.Select(kill => history.GapAfter(kill.Instant, kill.Gone)).Order().ToList();
         var (median, worst) = (gaps[gaps.Count / 2].TotalMilliseconds, gaps[^1].TotalMilliseconds);
-        Notes.Tell("main-job.txt",
+        Notes.Write("main-job.txt",
         [
             $"main job: {history.Count} ids, {kills} leader kills, {3 * CallersPerMember} callers on 3 members, {took.TotalSeconds:0} s",
             $"main job: every id 1 to {history.Count} once, in real-time order; after a kill of all members the next id is {next}",
@@ -47,9 +46,10 @@ public sealed class MainJobTests
     }
 
     [Fact]
+    [Tier(TestTier.Default)]
     public async Task Callers_of_the_client_library_see_no_failure_when_leaders_are_killed()
     {
-        var (kills, ids) = Notes.All ? (20, 1_000_000) : (2, 10_000);
+        var (kills, ids) = TestRun.Tier == TestTier.All ? (20, 1_000_000) : (2, 10_000);
         await using var cluster = await UpCluster.StartAsync(3, "--processes", "--restart");
         await using var first = ClientOf(cluster, 0);
         await using var second = ClientOf(cluster, 1);
@@ -62,7 +62,7 @@ public sealed class MainJobTests
         history.IsInRealTimeOrder();
         KeepLog("client-job.log", cluster, history, killings);
         var gaps = killings.Select(kill => history.GapAfter(kill.Instant, kill.Gone)).Order().ToList();
-        Notes.Tell("client-job.txt",
+        Notes.Write("client-job.txt",
         [
             $"client library: {history.Count} ids, {kills} leader kills, {ClientCallers} callers over 3 clients: each id once, in real-time order, no call failed",
             $"client library: gap until the next id: median {gaps[gaps.Count / 2].TotalMilliseconds:0} ms, worst {gaps[^1].TotalMilliseconds:0} ms; "

@@ -8,6 +8,7 @@ using Cluster = Ordo.Server.Tests.Hosting.Cluster;
 namespace Ordo.Server.Tests.Grpc;
 
 /// <summary>What proto/ordo/v1 promises, as clients of other implementations of gRPC see it: codes, words, deadlines, limits.</summary>
+[Tier(TestTier.Integration)]
 public sealed class PeerTests(PeerTests.Peers peers) : IClassFixture<PeerTests.Peers>
 {
     private const string Service = "ordo.v1.Sequences/";
@@ -120,19 +121,13 @@ public sealed class PeerTests(PeerTests.Peers peers) : IClassFixture<PeerTests.P
         {
             if (!_programs.TryGetValue(language, out var program))
             {
-                program = language == "python" ? Python.Start("peer.py", Packages, Files) : StartNode();
+                program = language == "python" ? Python.Start("peer.py", Packages, Files) : GrpcJs.Start("peer.js", Files);
                 _programs.Add(language, program);
             }
 
             var member = (to ?? _cluster).Members[0];
             await program.TypeAsync(JsonSerializer.Serialize(new { address = $"{member.Address}:{member.ApiPort}", method, kind, messages, timeout, compress }));
             return JsonNode.Parse(await program.NextAsync(_ => true))!;
-        }
-
-        private static RunningProgram StartNode()
-        {
-            Assert.SkipUnless(GrpcJs.Missing is null, GrpcJs.Missing ?? "");
-            return GrpcJs.Start("peer.js", Files);
         }
     }
 }

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 namespace Ordo.Server.Tests.Metrics;
 
 /// <summary>The files of deploy/ for Prometheus and Grafana, as Prometheus itself reads them.</summary>
+[Tier(TestTier.Integration)]
 public sealed class AlertTests : IDisposable
 {
     private const string Promtool = "/usr/bin/promtool";
@@ -10,7 +11,7 @@ public sealed class AlertTests : IDisposable
     private readonly TemporaryFolder _folder = new();
     private readonly string _deploy = Path.Combine(Repository.Root, "deploy");
 
-    public AlertTests() => Assert.SkipUnless(File.Exists(Promtool), "needs promtool, which the package prometheus has");
+    public AlertTests() => Prerequisite.Require(File.Exists(Promtool), "promtool from the package prometheus");
 
     public void Dispose() => _folder.Dispose();
 

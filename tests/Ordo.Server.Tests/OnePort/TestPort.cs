@@ -48,23 +48,20 @@ internal sealed class TestPort : ILoggerProvider, ILogger, IAsyncDisposable
     public static Task<TestPort> StartAsync(int most = 100, int waiting = 100, TlsHandshakeCallbackOptions? tls = null) =>
         StartAsync(IPAddress.Loopback, most, waiting, tls);
 
-    public static async Task<TestPort> StartAsync(IPAddress address, int most = 100, int waiting = 100, TlsHandshakeCallbackOptions? tls = null)
+    public static Task<TestPort> StartAsync(IPAddress address, int most = 100, int waiting = 100, TlsHandshakeCallbackOptions? tls = null) => TestSetup.RetryAsync(async () =>
     {
-        // Another process may take the port between the choice and the bind: another one is taken then.
-        for (var attempt = 0; ; attempt++)
+        var port = new TestPort(address, most, waiting, tls);
+        try
         {
-            var port = new TestPort(address, most, waiting, tls);
-            try
-            {
-                await port._app.StartAsync(TestContext.Current.CancellationToken);
-                return port;
-            }
-            catch (IOException failure) when (failure.InnerException is AddressInUseException && attempt < 20)
-            {
-                await port.DisposeAsync();
-            }
+            await port._app.StartAsync(TestContext.Current.CancellationToken);
+            return port;
         }
-    }
+        catch (IOException failure) when (failure.InnerException is AddressInUseException)
+        {
+            await port.DisposeAsync();
+            throw new TestSetupException(failure.Message, failure);
+        }
+    });
 
     /// <summary>Completes when the port takes no more connections.</summary>
     public async Task RefusedAsync()

@@ -3,6 +3,7 @@ using Ordo.Server.Tests.Hosting;
 namespace Ordo.Server.Tests.Pages;
 
 /// <summary>The page of the registers, as Chromium shows it.</summary>
+[Tier(TestTier.Integration)]
 public sealed class RegistersPageTests(OneListeningMember member) : IClassFixture<OneListeningMember>
 {
     private const string Chromium = "/usr/bin/chromium";
@@ -26,7 +27,7 @@ public sealed class RegistersPageTests(OneListeningMember member) : IClassFixtur
     /// <summary>The page once this is on it.</summary>
     private async Task<string> ShownAsync(string path, string expected)
     {
-        Assert.SkipUnless(File.Exists(Chromium), "needs the package chromium");
+        Prerequisite.Require(File.Exists(Chromium), "the package chromium");
         using var folder = new TemporaryFolder();
         string[] options = ["--headless", "--no-sandbox", $"--user-data-dir={folder["profile"]}", "--virtual-time-budget=10000", "--dump-dom"];
         var shown = string.Join('\n', (await RunningProgram.RunAsync(folder.Path, Chromium, [.. options, new Uri(_api.Address, path).ToString()])).Output);

@@ -54,10 +54,11 @@ public sealed partial class StatusPageTests(OneMember member) : IClassFixture<On
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Nothing_on_the_page_scrolls_sideways_on_a_phone()
     {
         const string Chromium = "/usr/bin/chromium";
-        Assert.SkipUnless(File.Exists(Chromium), "needs the package chromium");
+        Prerequisite.Require(File.Exists(Chromium), "the package chromium");
         using var folder = new TemporaryFolder();
         await File.WriteAllTextAsync(folder["phone.html"], await OnPhoneAsync(), TestContext.Current.CancellationToken);
         string[] options = ["--headless", "--no-sandbox", $"--user-data-dir={folder["profile"]}", "--virtual-time-budget=10000", "--dump-dom"];

@@ -7,7 +7,7 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Rest;
 
-/// <summary>Bytes that nobody meant: bodies and whole requests with random damage. Each run has a fresh seed, which a failure prints.</summary>
+/// <summary>Bytes that nobody meant: bodies and whole requests with random damage.</summary>
 public sealed class FuzzTests
 {
     private const int Bodies = 20_000;
@@ -29,7 +29,8 @@ public sealed class FuzzTests
     [Fact]
     public void A_damaged_body_is_read_or_refused()
     {
-        var (seed, random) = Fresh();
+        var seed = TestSeed.Get();
+        var random = new Random(seed);
         for (var i = 0; i < Bodies; i++)
         {
             var body = Damage(random, WholeBodies[random.Next(WholeBodies.Length)]);
@@ -41,7 +42,8 @@ public sealed class FuzzTests
     [Fact]
     public async Task A_damaged_request_is_answered_or_cut_off_and_nobody_else_notices()
     {
-        var (seed, random) = Fresh();
+        var seed = TestSeed.Get();
+        var random = new Random(seed);
         await using var cluster = new Cluster(1);
         await cluster.StartAsync(1);
         for (var i = 0; i < Requests; i++)
@@ -54,12 +56,6 @@ public sealed class FuzzTests
         }
 
         Assert.Equal(HttpStatusCode.OK, (await cluster.Api(1).PostAsync("/v1/sequences/after/next")).Status);
-    }
-
-    private static (int Seed, Random Random) Fresh()
-    {
-        var seed = Random.Shared.Next();
-        return (seed, new Random(seed));
     }
 
     /// <summary>Changes, removes, doubles or inserts a few bytes, or cuts the end off.</summary>

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Ordo.Machine;
 
 namespace Ordo.Simulation.Tests.Lab;
@@ -33,8 +32,7 @@ public sealed class ExperimentTests
     [Fact]
     public void Promises_hold_whatever_a_visitor_injects()
     {
-        var seed = (ulong)RandomNumberGenerator.GetInt32(int.MaxValue);
-        for (var last = seed + 12; seed < last; seed++)
+        foreach (var seed in TestSeed.Range(0, TestRun.Rounds(defaultTier: 4, higherTiers: 12)))
         {
             var random = new SeededRandom(seed);
             var experiment = new Experiment(seed, 3 + random.Below(5));

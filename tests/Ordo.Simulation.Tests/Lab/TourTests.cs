@@ -9,7 +9,7 @@ namespace Ordo.Simulation.Tests.Lab;
 /// <summary>The tours of the lab tell what happens.</summary>
 public sealed class TourTests
 {
-    private static readonly JsonDocument Tours = JsonDocument.Parse(File.ReadAllBytes(Path.Combine(Repository.Root, "lab/Ordo.Lab/wwwroot/tours.json")));
+    private static readonly JsonDocument Tours = JsonDocument.Parse(File.ReadAllBytes(Path.Combine(TestSupport.Repository.Root, "lab/Ordo.Lab/wwwroot/tours.json")));
 
     public static TheoryData<string> Names => [.. Tours.RootElement.EnumerateArray().Select(tour => tour.GetProperty("name").GetString()!)];
 

@@ -3,19 +3,21 @@ using Ordo.Simulator;
 
 namespace Ordo.Simulation.Tests.Planted;
 
-/// <summary>The planted defects fit the sources, and the simulator sees them: one of them in every run, all with <c>./test --all</c>.</summary>
+/// <summary>The patches that inject bugs still apply to the sources, and the simulator catches every bug.</summary>
 public sealed class PlantedDefectTests
 {
     public static TheoryData<string> Names => new(PlantedDefect.All.Select(defect => defect.Name));
 
     [Theory]
     [MemberData(nameof(Names))]
+    [Tier(TestTier.Integration)]
     public void The_patch_of_a_planted_defect_applies(string name)
     {
+        Prerequisite.RequirePrograms("git");
         var patch = PlantedDefect.All.Single(defect => defect.Name == name).PatchFile;
         var start = new ProcessStartInfo("git", ["apply", "--check", patch])
         {
-            WorkingDirectory = Repository.Root,
+            WorkingDirectory = TestSupport.Repository.Root,
             UseShellExecute = false,
             RedirectStandardError = true,
         };
@@ -26,11 +28,11 @@ public sealed class PlantedDefectTests
     }
 
     [Fact]
+    [Tier(TestTier.All)]
     public void Planted_defects_are_caught()
     {
-        string[] planted = Environment.GetEnvironmentVariable("ORDO_TEST_ALL") == "1" ? [] : ["acknowledge-before-flush"];
         using var output = new StringWriter();
-        var code = PlantedCommand.Run(planted, output);
+        var code = PlantedCommand.Run([], output);
         TestContext.Current.TestOutputHelper?.WriteLine(output.ToString());
         Assert.True(code == 0, output.ToString());
     }

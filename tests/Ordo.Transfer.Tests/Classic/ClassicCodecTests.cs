@@ -93,7 +93,7 @@ public sealed class ClassicCodecTests
     [Fact]
     public void Starts_are_read_as_written()
     {
-        var seed = (ulong)Random.Shared.NextInt64();
+        var seed = (ulong)TestSeed.Get();
         var random = new SeededRandom(seed);
         var into = new byte[ClassicCodec.MaxHeader];
         for (var i = 0; i < 2000; i++)

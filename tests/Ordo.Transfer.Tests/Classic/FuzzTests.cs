@@ -13,8 +13,9 @@ public sealed class FuzzTests
     private static readonly string[] Pieces = ["s", "d", "a", " | ", " |", "| ", "0", "1", "2", "07", "-1", "999999999999999999999", "x", "..", "/", "\0", "ж", ""];
 
     [Fact]
-    public void No_datagram_breaks_a_receiver_and_nobody_gets_more_than_he_sends() => FreshSeed.Run(random =>
+    public void No_datagram_breaks_a_receiver_and_nobody_gets_more_than_he_sends()
     {
+        var random = new SeededRandom((ulong)TestSeed.Get());
         var shell = new MemoryShell(new ClassicReceiverOptions { MaxSessions = 8, BufferSize = 200, OffersFast = true });
         var balance = new Dictionary<Peer, long>();
         for (var i = 0; i < Steps; i++)
@@ -44,11 +45,12 @@ public sealed class FuzzTests
         shell.Pass(TimeSpan.FromSeconds(4));
         Assert.True((shell.Machine.Sessions, shell.Machine.Scheduled, shell.Open) == (0, 0, 0), $"{shell.Machine.Sessions} sessions, {shell.Open} files");
         Assert.NotEmpty(shell.Files);
-    });
+    }
 
     [Fact]
-    public void No_datagram_breaks_a_sender() => FreshSeed.Run(random =>
+    public void No_datagram_breaks_a_sender()
     {
+        var random = new SeededRandom((ulong)TestSeed.Get());
         var server = new Peer(2, 7600);
         var done = 0;
         for (var round = 0; round < 500; round++)
@@ -66,7 +68,7 @@ public sealed class FuzzTests
         }
 
         Assert.NotEqual(0, done);
-    });
+    }
 
     /// <summary>What a server answers to the message that is on its way.</summary>
     private static byte[] RightAnswer(ClassicSender sender, SeededRandom random)

@@ -17,8 +17,7 @@ public sealed class LossyTransferTests
     [MemberData(nameof(Sizes))]
     public void Files_of_every_size_arrive_identical(int size)
     {
-        var fresh = (ulong)Random.Shared.NextInt64();
-        foreach (var seed in Enumerable.Range(1, 20).Select(seed => (ulong)seed).Append(fresh))
+        foreach (var seed in TestSeed.Range(20))
         {
             AssertArrives(seed, Content(seed, size), ClassicReceiverOptions.DefaultBufferSize);
         }
@@ -27,14 +26,14 @@ public sealed class LossyTransferTests
     [Fact]
     public void Ten_megabytes_arrive_identical()
     {
-        var seed = (ulong)Random.Shared.NextInt64();
+        var seed = (ulong)TestSeed.Get();
         AssertArrives(seed, Content(seed, 10_000_000), ClassicReceiverOptions.DefaultBufferSize);
     }
 
     [Fact]
     public void A_file_full_of_delimiters_arrives_identical()
     {
-        var seed = (ulong)Random.Shared.NextInt64();
+        var seed = (ulong)TestSeed.Get();
         AssertArrives(seed, Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat(" | ", 20_000))), 512);
     }
 

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace Ordo.Transfer.Tests.EndToEnd;
 
 /// <summary>What the guide tells a reader to type works, typed in a shell in the order of the page.</summary>
+[Tier(TestTier.Integration)]
 public sealed class GuideTests : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new();

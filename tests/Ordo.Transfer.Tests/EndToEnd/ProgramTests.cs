@@ -7,6 +7,7 @@ using System.Text;
 namespace Ordo.Transfer.Tests.EndToEnd;
 
 /// <summary>The verbs as processes, with a client and a server that were written from the description of the protocol.</summary>
+[Tier(TestTier.Integration)]
 public sealed class ProgramTests : IDisposable
 {
     private const string Ready = "Server is ready to recieve messages";
@@ -144,6 +145,7 @@ public sealed class ProgramTests : IDisposable
     }
 
     [Fact]
+    [Tier(TestTier.Default)]
     public async Task Json_is_all_that_is_printed_when_asked()
     {
         var port = Port();

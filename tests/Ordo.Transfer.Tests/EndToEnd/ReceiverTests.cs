@@ -70,8 +70,9 @@ public sealed class ReceiverTests : IDisposable
     }
 
     [Fact]
-    public Task Nothing_that_strangers_send_disturbs_others() => FreshSeed.RunAsync(async random =>
+    public async Task Nothing_that_strangers_send_disturbs_others()
     {
+        var random = new SeededRandom((ulong)TestSeed.Get());
         using var receiver = new RunningClassic(new InboxOptions(_there.Path) { Overwrite = true }, new ClassicReceiverOptions { MaxSessions = 16 });
         var strangers = Enumerable.Range(0, 6).Select(_ => Connect(receiver)).ToList();
         using var client = Connect(receiver);
@@ -90,7 +91,7 @@ public sealed class ReceiverTests : IDisposable
         Assert.Equal(new string('x', 2000), File.ReadAllText(_there["client"]));
         Assert.Contains(receiver.Files, file => file.Name != "client");
         Assert.Contains(receiver.Troubles, line => line.Contains("is refused", StringComparison.Ordinal));
-    });
+    }
 
     /// <summary>A start, a piece of a file, which is often the one that is waited for, or anything.</summary>
     private static byte[] StrangeMessage(SeededRandom random)

@@ -195,8 +195,9 @@ public sealed class StrangerTests : IDisposable
     }
 
     [Fact]
-    public void Any_records_in_any_order_leave_nothing_but_files_and_their_beginnings() => FreshSeed.Run(random =>
+    public void Any_records_in_any_order_leave_nothing_but_files_and_their_beginnings()
     {
+        var random = new SeededRandom((ulong)TestSeed.Get());
         var records = new AnyRecords(random);
         for (ulong round = 0; round < 100; round++)
         {
@@ -217,11 +218,12 @@ public sealed class StrangerTests : IDisposable
             var name = System.IO.Path.GetRelativePath(_files.There, path);
             Assert.True(name.EndsWith(".ordo-part", StringComparison.Ordinal) ? new FileInfo(path).Length < Offer.ResumableSize * 2 : Array.Exists(AnyRecords.Names, known => name == known || name.StartsWith($"{known}.", StringComparison.Ordinal)), name);
         }
-    });
+    }
 
     [Fact]
-    public void Any_datagrams_leave_no_trace() => FreshSeed.Run(random =>
+    public void Any_datagrams_leave_no_trace()
     {
+        var random = new SeededRandom((ulong)TestSeed.Get());
         var session = Begin();
         for (var i = 0; i < 20_000; i++)
         {
@@ -244,7 +246,7 @@ public sealed class StrangerTests : IDisposable
 
         _receiver.Dispose();
         Assert.Empty(Directory.GetFileSystemEntries(_files.There));
-    });
+    }
 
     /// <summary>Sends a stream in pieces of any size, some twice, some never and some out of their order, with what else a frame has at random.</summary>
     private void Scatter(ushort peer, ulong session, byte[] stream, SeededRandom random)

@@ -112,10 +112,11 @@ public sealed class FileWriterTests : IDisposable
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task A_full_disk_fails_the_file_and_leaves_nothing_of_it()
     {
         const string Megabyte = "size=1m";
-        Assert.SkipUnless(OperatingSystem.IsLinux() && Run("mount", "-t", "tmpfs", "-o", Megabyte, "ordo-full", _directory.Path), "needs the right to mount a file system");
+        Prerequisite.Require(OperatingSystem.IsLinux() && Run("mount", "-t", "tmpfs", "-o", Megabyte, "ordo-full", _directory.Path), "permission to mount a file system");
         try
         {
             using var writer = new FileWriter(Inbox.Open(new InboxOptions(_directory.Path)), () => _answered.Release());

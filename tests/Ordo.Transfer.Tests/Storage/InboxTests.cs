@@ -156,20 +156,22 @@ public sealed class InboxTests : IDisposable
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public void A_place_that_no_file_reaches_is_an_error_of_the_disk()
     {
         const long Beyond = 1L << 60;
         using var partial = Open().OpenPartial("a", "77");
-        Assert.SkipWhen(Record.Exception(() => RandomAccess.Write(partial.Handle, "x"u8, Beyond)) is not ArgumentOutOfRangeException, "needs a file system that takes no file of an exabyte");
+        Prerequisite.Require(Record.Exception(() => RandomAccess.Write(partial.Handle, "x"u8, Beyond)) is ArgumentOutOfRangeException, "a file system whose files are limited to less than an exabyte");
         Assert.Throws<IOException>(() => partial.Write(Beyond, "x"u8));
         Assert.Throws<IOException>(() => partial.SetLength(Beyond));
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public void A_name_on_another_file_system_is_refused_and_nothing_is_copied()
     {
         const string Other = "/dev/shm";
-        Assert.SkipUnless(Directory.Exists(Other), "needs a second file system");
+        Prerequisite.Require(Directory.Exists(Other), "a second file system at /dev/shm");
         File.WriteAllText(_directory["a"], "abc");
         var to = Path.Combine(Other, $"ordo-transfer-{Guid.NewGuid():N}");
         Assert.Contains("another file system", Assert.Throws<IOException>(() => FileMoves.TryMove(_directory["a"], to)).Message, StringComparison.Ordinal);

@@ -29,9 +29,10 @@ public sealed class UdpPortTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public void Datagrams_between_addresses_of_ipv6_arrive()
     {
-        Assert.SkipUnless(Socket.OSSupportsIPv6, "this system has no IPv6");
+        Prerequisite.Require(Socket.OSSupportsIPv6, "IPv6");
         using var sender = UdpPort.Open(new IPEndPoint(IPAddress.IPv6Loopback, 0));
         using var receiver = UdpPort.Open(new IPEndPoint(IPAddress.IPv6Loopback, 0));
         sender.Take(5, receiver.Local.ToPeer()).Fill(7);

@@ -83,7 +83,7 @@ public sealed class DecimalTextTests
                 && divisor == CommonDivisor.Of(b, a)
                 && (divisor.IsZero ? a.IsZero && b.IsZero : (a % divisor).IsZero && (b % divisor).IsZero && CommonDivisor.Of(a / divisor, b / divisor).IsOne)
                 && (factor.IsZero || (divisor % factor).IsZero);
-        }).QuickCheckThrowOnFailure();
+        }).CheckWithTestSeed();
         Assert.Equal(6, CommonDivisor.Of(12, -18));
         Assert.Equal(0, CommonDivisor.Of(0, 0));
         Assert.Equal(5, CommonDivisor.Of(0, -5));

@@ -18,7 +18,7 @@ public sealed class MontgomeryTests
             {
                 var residues = new Montgomery(modulus);
                 return residues.Power(residues.FormOf(residue), exponent) == BigInteger.ModPow(residue, exponent, modulus) * Shift % modulus;
-            })).QuickCheckThrowOnFailure();
+            })).CheckWithTestSeed();
     }
 
     [Theory]
@@ -59,7 +59,7 @@ public sealed class MontgomeryTests
             var square = root * root;
             return SquareRoot.Floor(square) == root && SquareRoot.IsSquare(square) && SquareRoot.Floor(square + (2 * root)) == root
                 && (root.IsZero || (SquareRoot.Floor(square - 1) == root - 1 && !SquareRoot.IsSquare(square + 1)));
-        }).QuickCheckThrowOnFailure();
+        }).CheckWithTestSeed();
         Assert.False(SquareRoot.IsSquare(2));
     }
 }

@@ -61,7 +61,7 @@ public sealed class PrimalityTests
         {
             var number = ((uint)half * 2) + (uint)odd;
             return Primality.IsPrime(number) == Sieve.ByDivision(number);
-        })).QuickCheckThrowOnFailure();
+        })).CheckWithTestSeed();
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class PrimalityTests
             var number = (start | 1) + (2 * (ulong)step);
             var isPrime = Primality.IsPrime(number);
             return number < 41 || (isPrime == MillerRabin.PassesAll(number, OtherBases) && isPrime == BailliePsw.IsProbablePrime(number, Never));
-        })).QuickCheckThrowOnFailure();
+        })).CheckWithTestSeed();
     }
 
     [Fact]
@@ -92,7 +92,7 @@ public sealed class PrimalityTests
         {
             var (first, second) = (PrimeFrom(left), PrimeFrom(right));
             return !Primality.IsPrime((BigInteger)first * second) && !Primality.IsPrime((BigInteger)first * first);
-        }).QuickCheckThrowOnFailure();
+        }).CheckWithTestSeed();
     }
 
     [Fact]

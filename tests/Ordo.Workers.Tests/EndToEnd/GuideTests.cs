@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 namespace Ordo.Workers.Tests.EndToEnd;
 
 /// <summary>What the guide tells a reader to type works, typed in a shell in the order of the page.</summary>
+[Tier(TestTier.Integration)]
 public sealed partial class GuideTests : IAsyncLifetime
 {
     private readonly Dictionary<string, string> _ports = new(StringComparer.Ordinal) { ["7700"] = $"{FreePorts.Tcp()}", ["7720"] = $"{FreePorts.Tcp()}" };

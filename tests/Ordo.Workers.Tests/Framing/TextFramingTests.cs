@@ -100,7 +100,7 @@ public sealed partial class TextFramingTests
 
             framing.End();
             return Take(framing).SequenceEqual(text.Split(" \t\n\v\f\r".ToCharArray(), StringSplitOptions.RemoveEmptyEntries).Select(NumberOf));
-        }).QuickCheckThrowOnFailure();
+        }).CheckWithTestSeed();
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed partial class TextFramingTests
             }
 
             return framing.Deadline == Instant.Forever && Take(framing).SequenceEqual(expected);
-        }).QuickCheckThrowOnFailure();
+        }).CheckWithTestSeed();
     }
 
     /// <summary>The rule once more, in the words of the framework.</summary>

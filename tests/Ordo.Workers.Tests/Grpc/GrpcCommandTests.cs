@@ -6,6 +6,7 @@ using Ordo.Workers.Tests.EndToEnd;
 namespace Ordo.Workers.Tests.Grpc;
 
 /// <summary>The two verbs as processes.</summary>
+[Tier(TestTier.Integration)]
 public sealed class GrpcCommandTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -27,6 +28,7 @@ public sealed class GrpcCommandTests
     }
 
     [Fact]
+    [Tier(TestTier.Default)]
     public async Task The_client_asks_the_server_and_ends_by_Ctrl_C()
     {
         var (server, address) = await StartAsync();

@@ -27,21 +27,17 @@ internal sealed class RunningGrpcServer : IAsyncDisposable
     public GrpcChannel Channel { get; }
 
     /// <summary>Starts one on a free port.</summary>
-    public static async Task<RunningGrpcServer> StartAsync()
+    public static Task<RunningGrpcServer> StartAsync() => TestSetup.RetryAsync(async () =>
     {
-        // Another process may take a port between the choice and the bind: take another one then.
-        for (var attempt = 0; ; attempt++)
+        try
         {
-            try
-            {
-                return await StartAsync(FreeAddress.Take());
-            }
-            catch (PortException) when (attempt < 20)
-            {
-                // It is taken.
-            }
+            return await StartAsync(FreeAddress.Take());
         }
-    }
+        catch (PortException failure)
+        {
+            throw new TestSetupException(failure.Message, failure);
+        }
+    });
 
     /// <summary>Starts one on this port.</summary>
     public static async Task<RunningGrpcServer> StartAsync(HostAndPort address)

@@ -19,6 +19,7 @@ public sealed class PrimeClientTests
     [InlineData("full")]
     [InlineData("bytewise")]
     [InlineData("lines")]
+    [Tier(TestTier.Integration)]
     public async Task The_published_numbers_get_the_published_answers(string style)
     {
         var (isComplete, lines, port) = await AskAsync(style);
@@ -29,6 +30,7 @@ public sealed class PrimeClientTests
     [Theory]
     [InlineData("leaves", 2)]
     [InlineData("resets", 2)]
+    [Tier(TestTier.Integration)]
     public async Task A_server_that_fails_on_the_way_is_unavailable(string style, int answers)
     {
         var (isComplete, lines, port) = await AskAsync(style);
@@ -37,6 +39,7 @@ public sealed class PrimeClientTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Whatever_else_a_server_says_is_shown()
     {
         var (isComplete, lines, _) = await AskAsync("nonsense");
@@ -45,6 +48,7 @@ public sealed class PrimeClientTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task Without_a_server_one_line_says_so_and_the_exit_code_is_not_0()
     {
         var (code, output, errors) = await WorkProgram.RunAsync("tcp-client", $"{FreeAddress.Take()}");

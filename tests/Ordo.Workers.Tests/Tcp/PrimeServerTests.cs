@@ -131,8 +131,7 @@ public sealed class PrimeServerTests
     [Fact]
     public async Task Random_numbers_from_many_clients_are_all_answered_rightly()
     {
-        var seed = (ulong)Random.Shared.NextInt64();
-        TestContext.Current.TestOutputHelper?.WriteLine($"fresh seed {seed}");
+        var seed = (ulong)TestSeed.Get();
         await using var server = new RunningServer(workers: 8);
         await Task.WhenAll(Enumerable.Range(0, 8).Select(number => Task.Factory.StartNew(() =>
         {

@@ -5,6 +5,7 @@ using Ordo.Workers.Tests.EndToEnd;
 namespace Ordo.Workers.Tests.Tcp;
 
 /// <summary>The verbs as processes: what they print, how they end, and what a call that makes no sense is told.</summary>
+[Tier(TestTier.Integration)]
 public sealed class TcpCommandTests
 {
     [Theory]
@@ -66,6 +67,19 @@ public sealed class TcpCommandTests
         Assert.Equal(["15492781 is prime", "15492810 is not prime"], await AskAsync("binary", address.Port, "15492781", "15492810"));
         Assert.Equal(0, await server.StopAsync());
         Assert.Equal("Done", server.Output[^1]);
+    }
+
+    [Fact]
+    [Tier(TestTier.Default)]
+    public async Task The_command_line_client_gets_its_answers_from_a_server_process()
+    {
+        var address = FreeAddress.Take();
+        await using var server = WorkProgram.Start("tcp", $"{address.Port}");
+        await server.ErrorAsync(line => line.Contains("listens", StringComparison.Ordinal));
+
+        var client = await WorkProgram.RunAsync("tcp-client", $"127.0.0.1:{address.Port}", "2", "10");
+
+        Assert.Equal(["2 is prime", "10 is not prime", "Completed"], client.Succeeded().Skip(1));
     }
 
     private static async Task<IReadOnlyList<string>> AskAsync(string how, int port, params string[] numbers)

@@ -26,8 +26,8 @@ public sealed class TextWorkTests
     {
         Prop.ForAll(Texts, text => text.EnumerateRunes().All(rune => rune == Rune.ReplacementChar)
             || HasLoneHalf(text)
-            || TextWork.Reverse(text).EnumerateRunes().SequenceEqual(text.EnumerateRunes().Reverse())).QuickCheckThrowOnFailure();
-        Prop.ForAll(Texts, text => TextWork.Reverse(text).Order().SequenceEqual(text.Order())).QuickCheckThrowOnFailure();
+            || TextWork.Reverse(text).EnumerateRunes().SequenceEqual(text.EnumerateRunes().Reverse())).CheckWithTestSeed();
+        Prop.ForAll(Texts, text => TextWork.Reverse(text).Order().SequenceEqual(text.Order())).CheckWithTestSeed();
     }
 
     [Theory]
@@ -49,7 +49,7 @@ public sealed class TextWorkTests
         Prop.ForAll(Texts, Texts, (text, delimiter) =>
             TextWork.TrySplit(text, delimiter, out var parts)
                 ? string.Join(delimiter, parts) == text && parts.All(part => !part.Contains(delimiter, StringComparison.Ordinal))
-                : delimiter.Length == 0).QuickCheckThrowOnFailure();
+                : delimiter.Length == 0).CheckWithTestSeed();
     }
 
     [Fact]

@@ -2,6 +2,7 @@
 namespace Ordo.Workers.Tests.ZeroMq;
 
 /// <summary>The checks of specs/s06 §5, with processes, between ours and peers of pyzmq that are written from the specification.</summary>
+[Tier(TestTier.Integration)]
 public sealed class ClassicModeTests
 {
     [Fact]

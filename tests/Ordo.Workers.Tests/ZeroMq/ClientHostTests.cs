@@ -3,6 +3,7 @@ using Ordo.Workers.ZeroMq;
 namespace Ordo.Workers.Tests.ZeroMq;
 
 /// <summary>A client in this process, and two sockets that stand for its broker.</summary>
+[Tier(TestTier.Integration)]
 public sealed class ClientHostTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using Ordo.Workers.ZeroMq;
 namespace Ordo.Workers.Tests.ZeroMq;
 
 /// <summary>Who only listens never sends anything that would fail: the system has to ask whether the other end is there.</summary>
+[Tier(TestTier.Integration)]
 public sealed class KeepAliveTests
 {
     /// <summary>The kernel's name of the timer that asks.</summary>

@@ -12,17 +12,7 @@ internal sealed class Room : IAsyncDisposable
     private readonly string[] _ports = [.. Enumerable.Range(0, 4).Select(_ => $"{FreePorts.Tcp()}")];
     private readonly List<RunningProgram> _programs = [];
 
-    public Room()
-    {
-        try
-        {
-            LibzmqLibrary.Require();
-        }
-        catch (Ordo.CommandLine.CommandException)
-        {
-            Assert.Skip("needs libzmq5");
-        }
-    }
+    public Room() => Prerequisite.Require(Record.Exception(LibzmqLibrary.Require) is null, "the package libzmq5");
 
     /// <summary>Starts <c>ordo work zmq …</c> with the ports that the role takes.</summary>
     public RunningProgram Start(string role, params string[] options) => Keep(WorkProgram.Start(["zmq", role, .. PortsOf(role), .. options]));

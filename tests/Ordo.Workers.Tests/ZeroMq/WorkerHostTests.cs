@@ -5,6 +5,7 @@ using Ordo.Workers.ZeroMq;
 namespace Ordo.Workers.Tests.ZeroMq;
 
 /// <summary>A worker in this process, between two sockets that stand for its broker.</summary>
+[Tier(TestTier.Integration)]
 public sealed class WorkerHostTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using Ordo.Workers.ZeroMq;
 namespace Ordo.Workers.Tests.ZeroMq;
 
 /// <summary>libzmq gives a connection up for good when its peer is of the wrong kind, and worker and client come back all the same.</summary>
+[Tier(TestTier.Integration)]
 public sealed class WrongPeerTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using Ordo.Workers.ZeroMq;
 namespace Ordo.Workers.Tests.ZeroMq;
 
 /// <summary>Calls that cannot be carried out are one line.</summary>
+[Tier(TestTier.Integration)]
 public sealed class ZmqCommandTests
 {
     [Theory]
@@ -47,7 +48,7 @@ public sealed class ZmqCommandTests
     public async Task An_address_of_IPv6_is_taken_with_and_without_brackets(string host)
     {
         await using var room = new Room();
-        Assert.SkipUnless(Socket.OSSupportsIPv6, "needs IPv6");
+        Prerequisite.Require(Socket.OSSupportsIPv6, "IPv6");
         await room.StartBrokerAsync("--host", "::1");
         var client = room.Start("client", "--host", host);
         await Room.AskAsync(client, "hello", "hello");

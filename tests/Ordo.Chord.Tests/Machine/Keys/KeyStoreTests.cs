@@ -48,7 +48,7 @@ public sealed class KeyStoreTests
                 Assert.Equal(expected.Select(entry => entry.Name), store.In(start, end).Select(entry => entry.Name));
             }
         }
-    }).QuickCheckThrowOnFailure();
+    }).CheckWithTestSeed();
 
     [Fact]
     public void The_order_in_which_states_come_does_not_matter() => Prop.ForAll(Entries.ListOf().ToArbitrary(), entries =>
@@ -61,7 +61,7 @@ public sealed class KeyStoreTests
         unique.ForEach(entry => other.Merge(entry, default));
         Assert.Equal(one.All().Select(entry => (entry.Name, entry.Text, entry.Version)), other.All().Select(entry => (entry.Name, entry.Text, entry.Version)));
         Assert.Equal(one.DigestOf(RingId.Zero, RingId.Zero), other.DigestOf(RingId.Zero, RingId.Zero));
-    }).QuickCheckThrowOnFailure();
+    }).CheckWithTestSeed();
 
     [Theory]
     [InlineData(1UL << 62)]

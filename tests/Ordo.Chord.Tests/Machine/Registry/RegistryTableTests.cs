@@ -58,9 +58,7 @@ public sealed class RegistryTableTests
     [Fact]
     public void Fingers_and_neighbours_are_those_of_a_walk_around_the_ring()
     {
-        var seed = Random.Shared.Next();
-        TestContext.Current.SendDiagnosticMessage($"seed {seed}");
-        var random = new Random(seed);
+        var random = new Random(TestSeed.Get());
         var (bits, ids) = (7, new IdSequence(7));
         var table = RegistryTable.Empty(bits);
         for (var step = 0; step < 400; step++)

@@ -1,0 +1,47 @@
+using System.Xml.Linq;
+
+namespace Ordo.Architecture.Tests.Layout;
+
+/// <summary>What the architecture tests need to know about one project file.</summary>
+/// <param name="Path">The path of the file, relative to the root of the repository.</param>
+/// <param name="IsPure">Whether it sets <c>&lt;Pure&gt;true&lt;/Pure&gt;</c>.</param>
+/// <param name="References">The names of the projects that it references, with wildcards expanded.</param>
+/// <param name="RuntimeDependencies">The packages and shared frameworks that it needs at run time.</param>
+internal sealed record Project(string Path, bool IsPure, IReadOnlyList<string> References, IReadOnlyList<string> RuntimeDependencies)
+{
+    private static readonly string[] Areas = ["bench", "docs", "lab", "samples", "src", "systems", "tests"];
+
+    /// <summary>All projects in the repository, ordered by path.</summary>
+    public static IReadOnlyList<Project> All { get; } = [.. Repository.FilesBelow(Areas, "*.csproj").Select(Load)];
+
+    /// <summary>The reference systems.</summary>
+    public static IEnumerable<Project> Systems => All.Where(project => project.Area == "systems");
+
+    public string Name => System.IO.Path.GetFileNameWithoutExtension(Path);
+
+    /// <summary>The top-level directory that contains the project, such as <c>src</c> or <c>tests</c>.</summary>
+    public string Area => Path.Split('/')[0];
+
+    /// <summary>The directory of the project, relative to the root of the repository.</summary>
+    public string Folder => Path[..Path.LastIndexOf('/')];
+
+    private static Project Load(string path)
+    {
+        var file = XDocument.Load(Repository.PathOf(path));
+        return new Project(
+            path,
+            IsPure: file.Descendants("Pure").Any(pure => pure.Value == "true"),
+            References: [.. Includes(file, "ProjectReference").SelectMany(ProjectNames)],
+            RuntimeDependencies: [.. Includes(file, "PackageReference"), .. Includes(file, "FrameworkReference")]);
+    }
+
+    /// <summary>Returns the projects that one reference names. The only wildcard in use stands for all reference systems.</summary>
+    private static IEnumerable<string> ProjectNames(string include)
+    {
+        string[] files = include.EndsWith("/systems/*/*.csproj", StringComparison.Ordinal) ? [.. Repository.FilesBelow(["systems"], "*.csproj")] : [include];
+        return files.Select(file => System.IO.Path.GetFileNameWithoutExtension(file));
+    }
+
+    private static IEnumerable<string> Includes(XDocument file, string item) =>
+        file.Descendants(item).Where(element => element.Attribute("PrivateAssets")?.Value != "all").Select(element => element.Attribute("Include")!.Value);
+}

@@ -1,0 +1,83 @@
+using System.Xml.Linq;
+
+namespace Ordo.Architecture.Tests.Layout;
+
+/// <summary>Which project may reference which. This file is the only place that states it.</summary>
+public sealed class ProjectReferenceTests
+{
+    /// <summary>The projects that do no I/O and have no threads, no clock and no unseeded randomness.</summary>
+    private static readonly string[] Pure = ["Ordo.Machine", "Ordo.Ordering", "Ordo.State"];
+
+    /// <summary>A whole member, without the event loop and the network that host it.</summary>
+    private static readonly string[] Core = [.. Pure, "Ordo.Storage", "Ordo.Node"];
+
+    private static readonly Dictionary<string, string[]> Libraries = new()
+    {
+        ["Ordo.Machine"] = [],
+        ["Ordo.Ordering"] = ["Ordo.Machine"],
+        ["Ordo.State"] = ["Ordo.Machine"],
+        ["Ordo.Storage"] = ["Ordo.Machine"],
+        ["Ordo.Node"] = [.. Pure, "Ordo.Storage"],
+        ["Ordo.Node.Hosting"] = Core,
+        ["Ordo.Simulation"] = Core,
+        ["Ordo.Carriers.Etcd"] = [.. Core, "Ordo.Node.Hosting"],
+        ["Ordo.Protocol"] = [],
+        ["Ordo.Client"] = ["Ordo.Protocol"],
+        ["Ordo.Server"] = ["Ordo.Machine", "Ordo.State", "Ordo.Node", "Ordo.Node.Hosting", "Ordo.Carriers.Etcd", "Ordo.Protocol", "Ordo.Client"],
+        ["Ordo.Testing"] = [.. Core, "Ordo.Node.Hosting", "Ordo.Client", "Ordo.Server"],
+        ["Ordo.CommandLine"] = ["Ordo.Machine"],
+        ["Ordo.Hosting"] = ["Ordo.Machine", "Ordo.CommandLine"],
+        ["Ordo.Systems"] = ["Ordo.CommandLine", "Ordo.Hosting", "Ordo.Client", "Ordo.Server"],
+    };
+
+    private static IEnumerable<string> AllowedReferences(Project project) => project.Area switch
+    {
+        "src" when project.Name == "Ordo" => [.. Libraries.Keys, .. Project.Systems.Select(system => system.Name)],
+        "src" => Libraries.GetValueOrDefault(project.Name, []),
+        "systems" => ["Ordo.Machine", "Ordo.Ordering", "Ordo.Storage", "Ordo.CommandLine", "Ordo.Hosting", "Ordo.Client", "Ordo.Server", "Ordo.Systems"],
+        "lab" => [.. Core, "Ordo.Simulation"],
+        "samples" or "docs" => ["Ordo.Client", "Ordo.Server"],
+        // Tests and benchmarks may use anything except another test project.
+        _ => Project.All.Select(other => other.Name).Where(name => !name.EndsWith(".Tests", StringComparison.Ordinal)),
+    };
+
+    [Fact]
+    public void Every_project_reference_is_allowed()
+    {
+        Assert.NotEmpty(Project.All.SelectMany(project => project.References));
+        Assert.Empty(Project.All.SelectMany(ForbiddenReferences));
+    }
+
+    [Theory]
+    [InlineData("src/Ordo.State/Ordo.State.csproj", "Ordo.Ordering")]
+    [InlineData("src/Ordo.Client/Ordo.Client.csproj", "Ordo.Server")]
+    [InlineData("src/Ordo.New/Ordo.New.csproj", "Ordo.Machine")]
+    [InlineData("src/Ordo/Ordo.csproj", "Ordo.Simulator")]
+    [InlineData("systems/Ordo.Chord/Ordo.Chord.csproj", "Ordo.Node")]
+    [InlineData("tests/Ordo.Server.Tests/Ordo.Server.Tests.csproj", "Ordo.Core.Tests")]
+    public void A_forbidden_reference_is_found(string path, string reference)
+    {
+        var project = new Project(path, IsPure: false, References: [reference], RuntimeDependencies: []);
+        Assert.Single(ForbiddenReferences(project));
+    }
+
+    [Fact]
+    public void The_pure_projects_are_marked_as_pure_and_have_no_runtime_dependency()
+    {
+        var marked = Project.All.Where(project => project.IsPure).ToList();
+        Assert.Equal(Pure, marked.Select(project => project.Name));
+        Assert.Empty(marked.SelectMany(project => project.RuntimeDependencies));
+    }
+
+    /// <summary>The tests of a project that is missing from the solution would never run.</summary>
+    [Fact]
+    public void The_solution_lists_every_project()
+    {
+        var solution = XDocument.Load(Repository.PathOf("Ordo.slnx"));
+        var listed = solution.Descendants("Project").Select(project => project.Attribute("Path")!.Value);
+        Assert.Equal(Project.All.Select(project => project.Path), listed.Order(StringComparer.Ordinal));
+    }
+
+    private static IEnumerable<string> ForbiddenReferences(Project project) =>
+        project.References.Except(AllowedReferences(project)).Select(name => $"{project.Name} must not reference {name}.");
+}

@@ -1,0 +1,49 @@
+using System.Diagnostics.CodeAnalysis;
+using Xunit.v3;
+
+namespace Ordo.TestSupport;
+
+/// <summary>Decides what happens to a test that needs more than the .NET SDK.</summary>
+public static class Prerequisite
+{
+    /// <summary>
+    /// Declares that the current test needs something that a machine may lack. If it is missing, the test fails in CI and
+    /// is skipped elsewhere. A test of the default tier always fails here, because that tier must run on any machine.
+    /// </summary>
+    /// <param name="isAvailable">Whether this machine has it.</param>
+    /// <param name="what">What is needed, for example "the package chromium".</param>
+    public static void Require([DoesNotReturnIf(false)] bool isAvailable, string what)
+    {
+        var context = TestContext.Current;
+        if (context.TestClass is IXunitTestClass testClass)
+        {
+            var tier = TierAttribute.Of(testClass.Class, (context.TestMethod as IXunitTestMethod)?.Method);
+            Assert.True(tier > TestTier.Default, $"This test needs {what}, so it cannot be in the default tier. Add [Tier(TestTier.Integration)].");
+        }
+
+        if (isAvailable)
+        {
+            return;
+        }
+
+        var message = $"This test needs {what}. eng/install-test-deps installs the required packages.";
+        Assert.False(TestRun.IsCi, message);
+        Assert.Skip(message);
+    }
+
+    /// <summary>Declares that the current test runs these programs, which must be on the <c>PATH</c>.</summary>
+    public static void RequirePrograms(params IReadOnlyList<string> programs)
+    {
+        foreach (var program in programs)
+        {
+            Require(IsOnPath(program), $"the program {program}");
+        }
+    }
+
+    /// <summary>Returns whether a program is in one of the directories of the <c>PATH</c>.</summary>
+    public static bool IsOnPath(string program)
+    {
+        var directories = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
+        return directories.Any(directory => File.Exists(Path.Combine(directory, program)));
+    }
+}

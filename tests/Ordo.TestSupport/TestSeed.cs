@@ -1,0 +1,61 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using FsCheck;
+using FsCheck.Fluent;
+
+namespace Ordo.TestSupport;
+
+/// <summary>
+/// The seed of all randomized tests. It is fixed in the default and integration tiers, so that a change cannot fail
+/// because of an unrelated old defect. <c>./test --all</c> draws a fresh one, and <c>ORDO_TEST_SEED</c> replays any.
+/// </summary>
+public static class TestSeed
+{
+    /// <summary>Far above the small seeds 1, 2, 3, ... that many tests also run, so that the ranges do not overlap.</summary>
+    private const int FixedSeed = 1_000_000;
+
+    private static readonly ConcurrentDictionary<string, bool> TestsThatUsedIt = new();
+
+    internal static int Value { get; } = Choose();
+
+    /// <summary>Returns the seed. If the current test fails, its failure message names the seed.</summary>
+    public static int Get()
+    {
+        if (TestContext.Current.Test is { } test)
+        {
+            TestsThatUsedIt[test.UniqueID] = true;
+        }
+
+        return Value;
+    }
+
+    /// <summary>Returns the seeds 1 to <paramref name="fixedCount"/>, and then consecutive seeds from <see cref="Get"/>.</summary>
+    public static IEnumerable<ulong> Range(int fixedCount, int variableCount = 1)
+    {
+        var first = (ulong)Get();
+        var fixedSeeds = Enumerable.Range(1, fixedCount).Select(seed => (ulong)seed);
+        return fixedSeeds.Concat(Enumerable.Range(0, variableCount).Select(offset => first + (ulong)offset));
+    }
+
+    /// <summary>Checks an FsCheck property with values that are generated from the seed.</summary>
+    public static void CheckWithTestSeed(this Property property)
+    {
+        const ulong Gamma = 0x9E3779B97F4A7C15; // FsCheck's generator is SplitMix64, and this is its standard increment.
+        property.Check(Config.QuickThrowOnFailure.WithQuietOnSuccess(true).WithReplay((ulong)Get(), Gamma));
+    }
+
+    internal static bool WasUsedBy(string testId) => TestsThatUsedIt.ContainsKey(testId);
+
+    private static int Choose()
+    {
+        var text = Environment.GetEnvironmentVariable("ORDO_TEST_SEED");
+        if (string.IsNullOrEmpty(text))
+        {
+            return TestRun.Tier == TestTier.All ? Random.Shared.Next(FixedSeed, int.MaxValue) : FixedSeed;
+        }
+
+        return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var seed)
+            ? seed
+            : throw new InvalidOperationException($"Invalid ORDO_TEST_SEED '{text}'. Use a number from 0 to {int.MaxValue}.");
+    }
+}

@@ -1,0 +1,30 @@
+namespace Ordo.TestSupport;
+
+/// <summary>
+/// The machine kept a test from starting: another program took its port, or a child process could not be created. This
+/// says nothing about the code under test, so it is the only failure that is retried.
+/// </summary>
+public sealed class TestSetupException(string message, Exception? cause = null) : Exception(message, cause);
+
+/// <summary>The only automatic retry in the test suite. It repeats the set-up of a test, never the test itself.</summary>
+public static class TestSetup
+{
+    private const int MaxAttempts = 3;
+
+    /// <summary>Runs <paramref name="start"/>, and runs it again if it throws a <see cref="TestSetupException"/>.</summary>
+    /// <param name="start">Chooses new ports and starts something. It must clean up after itself when it fails.</param>
+    public static async Task<T> RetryAsync<T>(Func<Task<T>> start)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await start();
+            }
+            catch (TestSetupException failure) when (attempt < MaxAttempts)
+            {
+                TestContext.Current.TestOutputHelper?.WriteLine($"Retrying test set-up: {failure.Message}");
+            }
+        }
+    }
+}

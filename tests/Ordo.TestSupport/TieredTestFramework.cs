@@ -1,0 +1,40 @@
+using System.Reflection;
+using Xunit.Sdk;
+using Xunit.v3;
+
+namespace Ordo.TestSupport;
+
+/// <summary>
+/// Extends xUnit's test discovery in two ways. It leaves out the tests above <see cref="TestRun.Tier"/>, and it gives
+/// every test a timeout, so that a test that hangs fails under its own name.
+/// </summary>
+public sealed class TieredTestFramework : XunitTestFramework
+{
+    /// <summary>More than twice what the slowest test of the tier takes on a busy machine.</summary>
+    private static TimeSpan DefaultTimeout => TimeSpan.FromMinutes(TestRun.Tier == TestTier.All ? 30 : 5);
+
+    protected override ITestFrameworkDiscoverer CreateDiscoverer(Assembly assembly) =>
+        new Discoverer(new XunitTestAssembly(assembly, null, assembly.GetName().Version));
+
+    private sealed class Discoverer(IXunitTestAssembly assembly) : XunitTestFrameworkDiscoverer(assembly)
+    {
+        protected override ValueTask<bool> FindTestsForMethod(
+            IXunitTestMethod testMethod,
+            ITestFrameworkDiscoveryOptions discoveryOptions,
+            Func<ITestCase, ValueTask<bool>> discoveryCallback
+        )
+        {
+            if (TierAttribute.Of(testMethod.TestClass.Class, testMethod.Method) > TestRun.Tier)
+            {
+                return ValueTask.FromResult(true); // True means that discovery continues with the next method.
+            }
+
+            foreach (var fact in testMethod.FactAttributes.OfType<FactAttribute>().Where(fact => fact.Timeout == 0))
+            {
+                fact.Timeout = (int)DefaultTimeout.TotalMilliseconds;
+            }
+
+            return base.FindTestsForMethod(testMethod, discoveryOptions, discoveryCallback);
+        }
+    }
+}
