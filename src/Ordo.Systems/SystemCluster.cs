@@ -14,8 +14,6 @@ namespace Ordo.Systems;
 /// <summary>What a system stands on: a cluster that runs, or a member of its own in this process.</summary>
 public sealed class SystemCluster : IAsyncDisposable
 {
-    private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(3);
-
     private readonly IHost? _member;
 
     private SystemCluster(IOrdoClient client, IHost? member) => (Client, _member) = (client, member);
@@ -23,18 +21,16 @@ public sealed class SystemCluster : IAsyncDisposable
     public IOrdoClient Client { get; }
 
     /// <summary>Uses a running cluster.</summary>
-    /// <exception cref="CommandException">Nobody answers at the address.</exception>
+    /// <exception cref="CommandException">No member answers at the address within <paramref name="timeout"/>.</exception>
     public static async Task<SystemCluster> JoinAsync(HostAndPort server, TimeSpan timeout, CancellationToken cancellation)
     {
         var client = new OrdoClient(new OrdoClientOptions { Endpoints = [$"{server}"], Timeout = timeout });
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(AnswerLimit);
         try
         {
-            await client.DescribeClusterAsync(limit.Token);
+            await client.DescribeClusterAsync(cancellation);
             return new SystemCluster(client, member: null);
         }
-        catch (Exception failure) when (failure is OrdoException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        catch (OrdoException) when (!cancellation.IsCancellationRequested)
         {
             await client.DisposeAsync();
             throw new CommandException($"no member of a cluster answers at {server}: 'ordo up' shows the address of each (api).");

@@ -17,6 +17,11 @@ internal static class SequencerCommand
 
     private static readonly LinePrinterOptions Many = new() { MaxWaiting = 100_000 };
 
+    /// <summary>
+    /// How long a server process waits for the cluster. All servers start at once and compete for the cores, so the first request can take many seconds.
+    /// </summary>
+    private static readonly TimeSpan ServerTimeout = TimeSpan.FromMinutes(1);
+
     /// <summary>Builds the verb.</summary>
     public static Verb Create()
     {
@@ -76,7 +81,7 @@ internal static class SequencerCommand
         verb.SetServer(async (parsed, stop) =>
         {
             await using var printer = new LinePrinter(parsed.InvocationConfiguration.Output, Many);
-            await using var order = await SystemCluster.JoinAsync(Read(parsed.GetRequiredValue(member)), TimeSpan.FromSeconds(10), stop);
+            await using var order = await SystemCluster.JoinAsync(Read(parsed.GetRequiredValue(member)), ServerTimeout, stop);
             await using var server = await DeliveringServer.ListenAsync(order.Client.Topic(Topic), [ServerPorts.Resolve(Read(parsed.GetRequiredValue(address)))], printer.Print, stop);
             await Task.Delay(Timeout.InfiniteTimeSpan, stop);
         });

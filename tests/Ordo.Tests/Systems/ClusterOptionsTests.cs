@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Diagnostics;
 using Ordo.CommandLine;
 
 namespace Ordo.Systems.Tests;
@@ -28,6 +29,19 @@ public sealed class ClusterOptionsTests : IDisposable
         var server = $"127.0.0.1:{FreePorts.Tcp()}";
         var failure = await Assert.ThrowsAsync<CommandException>(() => _options.OpenAsync(Parse("--server", server), TestContext.Current.CancellationToken));
         Assert.Equal($"no member of a cluster answers at {server}: 'ordo up' shows the address of each (api).", failure.Message);
+    }
+
+    [Fact]
+    public async Task The_wait_for_a_cluster_lasts_as_long_as_the_timeout()
+    {
+        var timeout = TimeSpan.FromSeconds(5);
+        var nobody = new HostAndPort("127.0.0.1", FreePorts.Tcp());
+        var waited = Stopwatch.StartNew();
+
+        await Assert.ThrowsAsync<CommandException>(() => SystemCluster.JoinAsync(nobody, timeout, TestContext.Current.CancellationToken));
+
+        // A lower bound cannot fail because the machine is slow.
+        Assert.True(waited.Elapsed > timeout * 0.8, $"It gave up after {waited.Elapsed}.");
     }
 
     [Fact]
