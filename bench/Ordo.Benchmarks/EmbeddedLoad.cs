@@ -8,7 +8,9 @@ using Ordo.Server.Embedded;
 
 namespace Ordo.Benchmarks;
 
-/// <summary>A member inside this process, as <c>AddOrdoMember()</c> hosts it, under load: no socket is on the way of an id.</summary>
+/// <summary>
+/// A member inside this process, as <c>AddOrdoMember()</c> hosts it, under load: no socket is on the way of an id.
+/// </summary>
 internal sealed class EmbeddedLoad : ILoad, IAsyncDisposable
 {
     private readonly IHost _host;
@@ -30,7 +32,9 @@ internal sealed class EmbeddedLoad : ILoad, IAsyncDisposable
     /// <exception cref="CommandException">It cannot start.</exception>
     public static async Task<EmbeddedLoad> StartAsync(string directory, CancellationToken stop)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { ContentRootPath = directory });
+        var builder = Host.CreateEmptyApplicationBuilder(
+            new HostApplicationBuilderSettings { ContentRootPath = directory }
+        );
         builder.AddOrdoMember();
         var host = builder.Build();
         try

@@ -9,7 +9,9 @@ using Ordo.Server.Options;
 
 namespace Ordo.Benchmarks;
 
-/// <summary>What callers notice while members are replaced, promoted and restarted, and how fast an empty member catches up.</summary>
+/// <summary>
+/// What callers notice while members are replaced, promoted and restarted, and how fast an empty member catches up.
+/// </summary>
 internal sealed class MembersBench : IAsyncDisposable
 {
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(20);
@@ -29,12 +31,17 @@ internal sealed class MembersBench : IAsyncDisposable
         _cluster = cluster;
         _servers = [.. cluster.Members.Select(member => new ApiServer(member.Address, member.ApiPort))];
         _api = new ApiClient(_servers);
-        _clients = [.. Enumerable.Range(0, 4).Select(_ =>
-        {
-            var options = new OrdoClientOptions();
-            Array.ForEach(_servers, server => options.Endpoints.Add(server.Url));
-            return new OrdoClient(options);
-        })];
+        _clients =
+        [
+            .. Enumerable
+                .Range(0, 4)
+                .Select(_ =>
+                {
+                    var options = new OrdoClientOptions();
+                    Array.ForEach(_servers, server => options.Endpoints.Add(server.Url));
+                    return new OrdoClient(options);
+                }),
+        ];
     }
 
     /// <param name="mebibytes">How much the topics hold that an empty member has to get.</param>
@@ -44,7 +51,11 @@ internal sealed class MembersBench : IAsyncDisposable
         await using var cluster = await TemporaryCluster.StartAsync(directory, 3, stop);
         await using var bench = new MembersBench(cluster);
         await bench.FillAsync(mebibytes, stop);
-        var calling = Task.WhenAll(Enumerable.Range(0, callers).Select(caller => Task.Run(() => bench.CallAsync(bench._clients[caller % bench._clients.Length]), stop)));
+        var calling = Task.WhenAll(
+            Enumerable
+                .Range(0, callers)
+                .Select(caller => Task.Run(() => bench.CallAsync(bench._clients[caller % bench._clients.Length]), stop))
+        );
         try
         {
             await Task.Delay(WarmUp, stop);
@@ -71,14 +82,19 @@ internal sealed class MembersBench : IAsyncDisposable
         bench._table.Write();
     }
 
-    public async ValueTask DisposeAsync() => await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
+    public async ValueTask DisposeAsync() =>
+        await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
 
     private async Task FillAsync(int mebibytes, CancellationToken stop)
     {
         var data = new byte[512 * 1024];
         Random.Shared.NextBytes(data);
-        await Parallel.ForEachAsync(Enumerable.Range(0, 2 * mebibytes), new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = stop }, async (_, cancellation) =>
-            await _clients[0].Topic("filling").PublishAsync(data, cancellationToken: cancellation));
+        await Parallel.ForEachAsync(
+            Enumerable.Range(0, 2 * mebibytes),
+            new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = stop },
+            async (_, cancellation) =>
+                await _clients[0].Topic("filling").PublishAsync(data, cancellationToken: cancellation)
+        );
     }
 
     private async Task CallAsync(OrdoClient client)
@@ -108,8 +124,13 @@ internal sealed class MembersBench : IAsyncDisposable
         var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
         var calls = _calls.Skip(before).ToList();
         _table.Add(
-            what, $"{seconds:F1}", $"{calls.Count / seconds:F0}", $"{calls.Max(call => call.Ms):F0}", $"{calls.Count(call => call.Failed)}",
-            mebibytes == 0 ? "" : $"{mebibytes * 1.048576 / seconds:F0}");
+            what,
+            $"{seconds:F1}",
+            $"{calls.Count / seconds:F0}",
+            $"{calls.Max(call => call.Ms):F0}",
+            $"{calls.Count(call => call.Failed)}",
+            mebibytes == 0 ? "" : $"{mebibytes * 1.048576 / seconds:F0}"
+        );
         ErrorLine.Tell($"{what}: {seconds:F1} s");
     }
 
@@ -145,5 +166,10 @@ internal sealed class MembersBench : IAsyncDisposable
         await _cluster.ReadyAsync(member, stop);
     }
 
-    private string RoleOf(MemberEntry member) => ClusterCommand.Ask(_servers, TimeSpan.FromSeconds(5)).List("members").First(row => row.Text("id") == $"{member.Id}").Text("role");
+    private string RoleOf(MemberEntry member) =>
+        ClusterCommand
+            .Ask(_servers, TimeSpan.FromSeconds(5))
+            .List("members")
+            .First(row => row.Text("id") == $"{member.Id}")
+            .Text("role");
 }

@@ -2,4 +2,15 @@ using Ordo;
 using Ordo.Benchmarks;
 
 // `ordo` with more verbs: the members under load are this program again, started with `serve`.
-return OrdoProgram.Run(args, ("embedded", Verbs.CreateEmbedded), ("etcd", Verbs.CreateEtcd), ("restart", Verbs.CreateRestart), ("members", Verbs.CreateMembers), ("topics", Verbs.CreateTopics), ("readers", Verbs.CreateReaders), ("numbers", Verbs.CreateNumbers), ("register-memory", Verbs.CreateRegisterMemory), ("tcp-ids", Verbs.CreateTcpIds));
+return OrdoProgram.Run(
+    args,
+    ("embedded", Verbs.CreateEmbedded),
+    ("etcd", Verbs.CreateEtcd),
+    ("restart", Verbs.CreateRestart),
+    ("members", Verbs.CreateMembers),
+    ("topics", Verbs.CreateTopics),
+    ("readers", Verbs.CreateReaders),
+    ("numbers", Verbs.CreateNumbers),
+    ("register-memory", Verbs.CreateRegisterMemory),
+    ("tcp-ids", Verbs.CreateTcpIds)
+);

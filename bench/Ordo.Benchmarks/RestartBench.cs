@@ -20,7 +20,9 @@ internal sealed record RestartUse(int Id, double ResidentBytes, long DiskBytes, 
 /// <param name="Members">The members.</param>
 internal sealed record RestartResult(int Ids, double Seconds, IReadOnlyList<RestartUse> Members);
 
-/// <summary>Gives many ids; then looks at the memory of each member, kills it, and waits until it is ready again.</summary>
+/// <summary>
+/// Gives many ids; then looks at the memory of each member, kills it, and waits until it is ready again.
+/// </summary>
 internal static class RestartBench
 {
     private const int CallersPerMember = 64;
@@ -28,21 +30,31 @@ internal static class RestartBench
     private const double Mebi = 1024 * 1024;
 
     /// <summary>Runs it on a cluster of its own, which is gone afterwards.</summary>
-    /// <exception cref="CommandException">A member does not start, or an id was lost or doubled over all the restarts.</exception>
+    /// <exception cref="CommandException">
+    /// A member does not start, or an id was lost or doubled over all the restarts.
+    /// </exception>
     /// <exception cref="OperationCanceledException">It was stopped.</exception>
     public static async Task<RestartResult> RunAsync(int ids, int members, string? data, CancellationToken stop)
     {
         using var progress = new ProgressLine();
         progress.Show("starting the members");
         using var directory = TemporaryDirectory.Create(data, mustBeDisk: true);
-        await using var cluster = await TemporaryCluster.StartAsync(Path.Combine(directory.Path, "ordo"), members, stop);
+        await using var cluster = await TemporaryCluster.StartAsync(
+            Path.Combine(directory.Path, "ordo"),
+            members,
+            stop
+        );
         var benched = BenchMember.Of(cluster);
         await using var load = new OrdoLoad(benched, count: 1);
         await load.LeaderAsync(stop);
         var recorder = new Recorder(Math.Max(1, ids), CallersPerMember * members);
         var began = Stopwatch.GetTimestamp();
         load.Begin();
-        var callers = new ParallelOptions { MaxDegreeOfParallelism = CallersPerMember * members, CancellationToken = stop };
+        var callers = new ParallelOptions
+        {
+            MaxDegreeOfParallelism = CallersPerMember * members,
+            CancellationToken = stop,
+        };
         await Parallel.ForEachAsync(Enumerable.Range(0, ids), callers, async (number, _) =>
         {
             recorder.Add(await load.AskAsync(number % members), TimeSpan.Zero);
@@ -79,26 +91,39 @@ internal static class RestartBench
         var table = new TextTable("member", "RSS MiB", "disk MiB", "ready ms");
         foreach (var member in result.Members)
         {
-            table.Add($"{member.Id}", $"{member.ResidentBytes / Mebi:F0}", $"{member.DiskBytes / Mebi:F0}", $"{member.ReadyMs:F0}");
+            table.Add(
+                $"{member.Id}",
+                $"{member.ResidentBytes / Mebi:F0}",
+                $"{member.DiskBytes / Mebi:F0}",
+                $"{member.ReadyMs:F0}"
+            );
         }
 
         table.Write();
-        Console.Out.WriteLine(string.Create(
-            CultureInfo.InvariantCulture,
-            $"{result.Ids} ids, all but the last of them in {result.Seconds:F1} s; none was lost or doubled, the restarts included."));
+        Console.Out.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{result.Ids} ids, all but the last of them in {result.Seconds:F1} s; none was lost or doubled, the restarts included."
+            )
+        );
     }
 
     /// <summary>For programs.</summary>
-    public static void WriteJson(RestartResult result) => Console.Out.WriteLine(JsonSerializer.Serialize(new
-    {
-        ids = result.Ids,
-        seconds = Math.Round(result.Seconds, 3),
-        members = result.Members.Select(member => new
-        {
-            id = member.Id,
-            residentBytes = member.ResidentBytes,
-            diskBytes = member.DiskBytes,
-            readyMs = Math.Round(member.ReadyMs, 1),
-        }),
-    }));
+    public static void WriteJson(RestartResult result) =>
+        Console.Out.WriteLine(
+            JsonSerializer.Serialize(
+                new
+                {
+                    ids = result.Ids,
+                    seconds = Math.Round(result.Seconds, 3),
+                    members = result.Members.Select(member => new
+                    {
+                        id = member.Id,
+                        residentBytes = member.ResidentBytes,
+                        diskBytes = member.DiskBytes,
+                        readyMs = Math.Round(member.ReadyMs, 1),
+                    }),
+                }
+            )
+        );
 }

@@ -8,25 +8,36 @@ using Ordo.CommandLine;
 
 namespace Ordo.Benchmarks;
 
-/// <summary>Takes ids from a server that gives one to each connection (specs/s01), and checks that none comes twice.</summary>
+/// <summary>
+/// Takes ids from a server that gives one to each connection (specs/s01), and checks that none comes twice.
+/// </summary>
 internal static class TcpIdsBench
 {
-    public static async Task<(int Ids, double PerSecond)> RunAsync(HostAndPort server, int callers, TimeSpan time, CancellationToken stop)
+    public static async Task<(int Ids, double PerSecond)> RunAsync(
+        HostAndPort server,
+        int callers,
+        TimeSpan time,
+        CancellationToken stop
+    )
     {
         var address = new IPEndPoint(IPAddress.Parse(server.Host), server.Port);
         var ids = new ConcurrentDictionary<long, bool>();
         var began = Stopwatch.GetTimestamp();
-        await Task.WhenAll(Enumerable.Range(0, callers).Select(async _ =>
-        {
-            while (Stopwatch.GetElapsedTime(began) < time)
-            {
-                var id = await AskAsync(address, stop);
-                if (!ids.TryAdd(id, true))
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, callers)
+                .Select(async _ =>
                 {
-                    throw new CommandException($"The id {id} came twice.");
-                }
-            }
-        }));
+                    while (Stopwatch.GetElapsedTime(began) < time)
+                    {
+                        var id = await AskAsync(address, stop);
+                        if (!ids.TryAdd(id, true))
+                        {
+                            throw new CommandException($"The id {id} came twice.");
+                        }
+                    }
+                })
+        );
         return (ids.Count, ids.Count / Stopwatch.GetElapsedTime(began).TotalSeconds);
     }
 

@@ -10,7 +10,12 @@ internal static class Turns
     /// <summary>Measures and prints.</summary>
     /// <exception cref="CommandException">Something does not answer, or an id was lost or doubled.</exception>
     /// <exception cref="OperationCanceledException">It was stopped.</exception>
-    public static async Task RunAsync(BenchOptions options, IReadOnlyList<BestRuns> loads, bool json, CancellationToken stop)
+    public static async Task RunAsync(
+        BenchOptions options,
+        IReadOnlyList<BestRuns> loads,
+        bool json,
+        CancellationToken stop
+    )
     {
         using (var progress = new ProgressLine())
         {
@@ -33,10 +38,22 @@ internal static class Turns
         if (loads.Count > 1)
         {
             var others = loads.Skip(1).ToList();
-            var table = new TextTable(["callers", .. others.SelectMany(other => new[] { $"{loads[0].Name} / {other.Name}", "round by round" })]);
+            var table = new TextTable([
+                "callers",
+                .. others.SelectMany(other => new[] { $"{loads[0].Name} / {other.Name}", "round by round" }),
+            ]);
             for (var row = 0; row < loads[0].Rows.Count; row++)
             {
-                table.Add([NextBenchReport.Callers(loads[0].Rows[row].Plan), .. others.SelectMany(other => new[] { $"{Ratios(loads[0], other).ElementAt(row):F2}", Spread(loads[0].Rounds[row], other.Rounds[row]) })]);
+                table.Add([
+                    NextBenchReport.Callers(loads[0].Rows[row].Plan),
+                    .. others.SelectMany(other =>
+                        new[]
+                        {
+                            $"{Ratios(loads[0], other).ElementAt(row):F2}",
+                            Spread(loads[0].Rounds[row], other.Rounds[row]),
+                        }
+                    ),
+                ]);
             }
 
             table.Write();
@@ -46,14 +63,24 @@ internal static class Turns
         NextBenchReport.WriteChecked(loads[0]);
     }
 
-    private static void WriteJson(IReadOnlyList<BestRuns> loads) => Console.Out.WriteLine(JsonSerializer.Serialize(new
-    {
-        results = loads.ToDictionary(load => load.Name, load => load.Rows.Select(run => NextBenchReport.Fields(run, load.Count))),
-        ratios = Ratios(loads[0], loads[^1]),
-        checkedIds = loads[0].CheckedIds,
-    }));
+    private static void WriteJson(IReadOnlyList<BestRuns> loads) =>
+        Console.Out.WriteLine(
+            JsonSerializer.Serialize(
+                new
+                {
+                    results = loads.ToDictionary(
+                        load => load.Name,
+                        load => load.Rows.Select(run => NextBenchReport.Fields(run, load.Count))
+                    ),
+                    ratios = Ratios(loads[0], loads[^1]),
+                    checkedIds = loads[0].CheckedIds,
+                }
+            )
+        );
 
-    /// <summary>Runs that follow each other share the noise of the machine, which the fastest of each need not.</summary>
+    /// <summary>
+    /// Runs that follow each other share the noise of the machine, which the fastest of each need not.
+    /// </summary>
     private static string Spread(IReadOnlyList<LoadResult> runs, IReadOnlyList<LoadResult> than)
     {
         var ratios = runs.Zip(than, (one, other) => one.PerSecond / other.PerSecond).Order().ToList();

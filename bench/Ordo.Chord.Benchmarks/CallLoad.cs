@@ -29,22 +29,30 @@ internal static class CallLoad
         long next = -1;
         long done = 0;
         var watch = Stopwatch.StartNew();
-        await Task.WhenAll(Enumerable.Range(0, callers).Select(_ => Task.Run(async () =>
-        {
-            while (watch.Elapsed < time)
-            {
-                var began = Stopwatch.GetTimestamp();
-                await call(Interlocked.Increment(ref next));
-                var at = Interlocked.Increment(ref done) - 1;
-                if (at < MaxKept)
-                {
-                    took[at] = (float)Stopwatch.GetElapsedTime(began).TotalMilliseconds;
-                }
-            }
-        })));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, callers)
+                .Select(_ =>
+                    Task.Run(async () =>
+                    {
+                        while (watch.Elapsed < time)
+                        {
+                            var began = Stopwatch.GetTimestamp();
+                            await call(Interlocked.Increment(ref next));
+                            var at = Interlocked.Increment(ref done) - 1;
+                            if (at < MaxKept)
+                            {
+                                took[at] = (float)Stopwatch.GetElapsedTime(began).TotalMilliseconds;
+                            }
+                        }
+                    })
+                )
+        );
         var seconds = watch.Elapsed.TotalSeconds;
         var kept = took.AsSpan(0, (int)Math.Min(done, MaxKept));
         kept.Sort();
-        return kept.IsEmpty ? new CallRates(0, seconds, 0, 0) : new CallRates(done, seconds, kept[kept.Length / 2], kept[(int)(kept.Length * 0.99)]);
+        return kept.IsEmpty
+            ? new CallRates(0, seconds, 0, 0)
+            : new CallRates(done, seconds, kept[kept.Length / 2], kept[(int)(kept.Length * 0.99)]);
     }
 }

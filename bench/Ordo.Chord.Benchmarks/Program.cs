@@ -3,4 +3,6 @@ using Ordo.Chord;
 using Ordo.Chord.Benchmarks;
 
 // The nodes of the ring are this program again.
-return new RootCommand("Measures a ring.") { BenchCommand.Create(), SystemVerb.Create() }.Parse(args).Invoke();
+return new RootCommand("Measures a ring.") { BenchCommand.Create(), SystemVerb.Create() }
+    .Parse(args)
+    .Invoke();

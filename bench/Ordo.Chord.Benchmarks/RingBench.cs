@@ -11,8 +11,14 @@ namespace Ordo.Chord.Benchmarks;
 /// <summary>What was measured on a ring of processes.</summary>
 /// <param name="Finds">For each number of callers over one connection, the rates of <c>find</c>.</param>
 /// <param name="Puts">The same of saving new keys, acknowledged by all holders.</param>
-/// <param name="Kills">For each node that was killed: how long until every key of the bench was found again through the asked node.</param>
-internal sealed record RingFigures(IReadOnlyList<(int Callers, CallRates Rates)> Finds, IReadOnlyList<(int Callers, CallRates Rates)> Puts, IReadOnlyList<TimeSpan> Kills);
+/// <param name="Kills">
+/// For each node that was killed: how long until every key of the bench was found again through the asked node.
+/// </param>
+internal sealed record RingFigures(
+    IReadOnlyList<(int Callers, CallRates Rates)> Finds,
+    IReadOnlyList<(int Callers, CallRates Rates)> Puts,
+    IReadOnlyList<TimeSpan> Kills
+);
 
 /// <summary>A ring of processes on this machine, and one client with one connection to its first node.</summary>
 internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
@@ -30,7 +36,14 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
         for (var i = 1; i <= options.Nodes; i++)
         {
             progress($"starting node {i} of {options.Nodes}");
-            _nodes.Add(ChildProcess.Start([SystemVerb.Name, "node", AddressOf(i), .. i == 1 ? (string[])[] : ["--join", AddressOf(1)]]));
+            _nodes.Add(
+                ChildProcess.Start([
+                    SystemVerb.Name,
+                    "node",
+                    AddressOf(i),
+                    .. i == 1 ? (string[])[] : ["--join", AddressOf(1)],
+                ])
+            );
             await _nodes[^1].FirstLine.WaitAsync(stop);
         }
 
@@ -40,7 +53,8 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
         await Parallel.ForEachAsync(
             Enumerable.Range(0, options.Keys),
             new ParallelOptions { MaxDegreeOfParallelism = SavesUnderWay, CancellationToken = stop },
-            async (i, token) => await classic.SaveAsync(KeyOf(i), $"text {i}", token));
+            async (i, token) => await classic.SaveAsync(KeyOf(i), $"text {i}", token)
+        );
         var finds = new List<(int, CallRates)>();
         var puts = new List<(int, CallRates)>();
         foreach (var callers in options.Callers)
@@ -50,7 +64,14 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
             finds.Add((callers, await FindForAsync(classic, callers, options.Time, stop)));
             progress($"save with {callers} callers");
             var run = $"{callers}-{Stopwatch.GetTimestamp()}";
-            puts.Add((callers, await CallLoad.RunAsync(callers, options.Time, number => classic.SaveAsync($"{run}-{number}", "a text", stop))));
+            puts.Add(
+                (
+                    callers,
+                    await CallLoad.RunAsync(callers, options.Time, number =>
+                        classic.SaveAsync($"{run}-{number}", "a text", stop)
+                    )
+                )
+            );
         }
 
         return new RingFigures(finds, puts, await KillAsync(classic, progress, stop));
@@ -73,8 +94,14 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
             }
         });
 
-    /// <summary>Kills nodes one after the other, the asked one never, and waits each time until every key is found.</summary>
-    private async Task<IReadOnlyList<TimeSpan>> KillAsync(ClassicPeer peer, Action<string> progress, CancellationToken stop)
+    /// <summary>
+    /// Kills nodes one after the other, the asked one never, and waits each time until every key is found.
+    /// </summary>
+    private async Task<IReadOnlyList<TimeSpan>> KillAsync(
+        ClassicPeer peer,
+        Action<string> progress,
+        CancellationToken stop
+    )
     {
         var kills = new List<TimeSpan>();
         while (kills.Count < options.Kills)
@@ -90,7 +117,9 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
             {
                 if (watch.Elapsed > HealLimit)
                 {
-                    throw new CommandException($"{missing.Count} keys are not found {HealLimit.TotalSeconds} s after a node was killed.");
+                    throw new CommandException(
+                        $"{missing.Count} keys are not found {HealLimit.TotalSeconds} s after a node was killed."
+                    );
                 }
 
                 if (await IsFoundAsync(peer, KeyOf(key), stop))
@@ -106,7 +135,9 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
         return kills;
     }
 
-    /// <summary>Waits until the copies stand on as many nodes as they should: until then a further kill is one too many.</summary>
+    /// <summary>
+    /// Waits until the copies stand on as many nodes as they should: until then a further kill is one too many.
+    /// </summary>
     private async Task WaitUntilWholeAsync(CancellationToken stop)
     {
         _ = HostAndPort.TryParse(AddressOf(1), out var first);
@@ -116,7 +147,11 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
         while (watch.Elapsed < HealLimit)
         {
             var ring = await walk.WalkAsync(stop);
-            if (ring.Nodes.Count == _nodes.Count && ring.Nodes.Sum(node => node.Keys) is { } keys && ring.Nodes.Sum(node => node.Copies) == keys * (copies - 1))
+            if (
+                ring.Nodes.Count == _nodes.Count
+                && ring.Nodes.Sum(node => node.Keys) is { } keys
+                && ring.Nodes.Sum(node => node.Copies) == keys * (copies - 1)
+            )
             {
                 return;
             }
@@ -124,7 +159,9 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
             await Task.Delay(TimeSpan.FromMilliseconds(50), stop);
         }
 
-        throw new CommandException($"the keys are not on {copies} nodes each {HealLimit.TotalSeconds} s after a node was killed.");
+        throw new CommandException(
+            $"the keys are not on {copies} nodes each {HealLimit.TotalSeconds} s after a node was killed."
+        );
     }
 
     private static async Task<bool> IsFoundAsync(ClassicPeer peer, string key, CancellationToken stop)
@@ -142,5 +179,6 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
 
     private static string KeyOf(int number) => $"key {number}";
 
-    private string AddressOf(int node) => string.Create(CultureInfo.InvariantCulture, $"{Address}:{options.BasePort + (10 * node)}");
+    private string AddressOf(int node) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Address}:{options.BasePort + (10 * node)}");
 }

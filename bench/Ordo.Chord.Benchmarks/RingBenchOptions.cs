@@ -8,7 +8,15 @@ namespace Ordo.Chord.Benchmarks;
 /// <param name="WarmUp">How long it is warmed up before.</param>
 /// <param name="Keys">How many keys are saved and found.</param>
 /// <param name="Kills">How many nodes are killed at the end, one after the other.</param>
-internal sealed record RingBenchOptions(int Nodes, int BasePort, IReadOnlyList<int> Callers, TimeSpan Time, TimeSpan WarmUp, int Keys, int Kills)
+internal sealed record RingBenchOptions(
+    int Nodes,
+    int BasePort,
+    IReadOnlyList<int> Callers,
+    TimeSpan Time,
+    TimeSpan WarmUp,
+    int Keys,
+    int Kills
+)
 {
     /// <summary>On how many nodes each key is: the default of a node.</summary>
     public int Replicas { get; } = 3;

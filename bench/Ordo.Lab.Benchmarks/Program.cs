@@ -2,12 +2,15 @@ using System.Diagnostics;
 using System.Globalization;
 using Microsoft.Playwright;
 
-// What a visitor of the lab waits for, in the distribution's Chromium: `dotnet run -c Release --project bench/Ordo.Lab.Benchmarks`, beside an `ordo lab`.
+// What a visitor of the lab waits for, in the distribution's Chromium: `dotnet run -c Release --project
+// bench/Ordo.Lab.Benchmarks`, beside an `ordo lab`.
 const int Rounds = 5;
 var address = args.Length > 0 ? args[0] : "http://localhost:7480/";
 
 using var playwright = await Playwright.CreateAsync();
-await using var browser = await playwright.Chromium.LaunchAsync(new() { ExecutablePath = "/usr/bin/chromium", Args = ["--no-sandbox"] });
+await using var browser = await playwright.Chromium.LaunchAsync(
+    new() { ExecutablePath = "/usr/bin/chromium", Args = ["--no-sandbox"] }
+);
 
 await PrintAsync("from the address to a leader on the page", async () =>
 {
@@ -28,7 +31,8 @@ await PrintAsync("longest time between two pictures in 10 s of real time, 5 memb
 {
     await shown.SelectOptionAsync("#speed", "1");
     await shown.ClickAsync("#play");
-    var longest = await shown.EvaluateAsync<double>("""
+    var longest = await shown.EvaluateAsync<double>(
+        """
         () => new Promise(done => {
           const clock = document.getElementById('now');
           let [first, before, longest, text] = [performance.now(), performance.now(), 0, ''];
@@ -42,7 +46,8 @@ await PrintAsync("longest time between two pictures in 10 s of real time, 5 memb
           };
           requestAnimationFrame(look);
         })
-        """);
+        """
+    );
     await shown.ClickAsync("#play");
     return longest;
 });
@@ -67,7 +72,10 @@ await PrintAsync("going on from a minute back", async () =>
 async Task LookAsync(int second)
 {
     await shown.FillAsync("#back", $"{1000 * second}");
-    await shown.WaitForFunctionAsync("second => parseFloat(document.querySelector('#now').textContent) === second", second);
+    await shown.WaitForFunctionAsync(
+        "second => parseFloat(document.querySelector('#now').textContent) === second",
+        second
+    );
 }
 
 static async Task<double> TimeAsync(Func<Task> what)
@@ -86,5 +94,10 @@ static async Task PrintAsync(string what, Func<Task<double>> measure)
     }
 
     all.Sort();
-    Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{what}: {all[0]:F0} to {all[^1]:F0} ms, median {all[Rounds / 2]:F0}"));
+    Console.WriteLine(
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{what}: {all[0]:F0} to {all[^1]:F0} ms, median {all[Rounds / 2]:F0}"
+        )
+    );
 }

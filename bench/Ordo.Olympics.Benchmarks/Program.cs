@@ -5,5 +5,10 @@ using Ordo.Olympics.Benchmarks;
 using var bench = new DeathBench(dispatcher: "127.0.0.1:9000", secret: "3f7ec58a7fb3617730d1d458de624044");
 await foreach (var (server, gap) in bench.RunAsync(CancellationToken.None))
 {
-    Console.Out.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{server} killed: nobody waited longer than {gap.TotalSeconds:F2} s."));
+    Console.Out.WriteLine(
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{server} killed: nobody waited longer than {gap.TotalSeconds:F2} s."
+        )
+    );
 }

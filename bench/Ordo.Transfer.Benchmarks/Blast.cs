@@ -3,7 +3,9 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Benchmarks;
 
-/// <summary>How fast UDP alone is over the loopback, as the measure for transfers: one thread sends, another receives.</summary>
+/// <summary>
+/// How fast UDP alone is over the loopback, as the measure for transfers: one thread sends, another receives.
+/// </summary>
 internal static class Blast
 {
     private static readonly TimeSpan Time = TimeSpan.FromSeconds(1);
@@ -40,7 +42,7 @@ internal static class Blast
     private static long Take(UdpPort receiver)
     {
         var bytes = 0L;
-        for (var end = LoopClock.Now + Time; LoopClock.Now < end;)
+        for (var end = LoopClock.Now + Time; LoopClock.Now < end; )
         {
             var count = receiver.Receive();
             for (var i = 0; i < count; i++)

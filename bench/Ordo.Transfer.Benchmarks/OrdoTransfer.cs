@@ -32,7 +32,13 @@ internal sealed class OrdoTransfer : ITransferUnderTest
         _port = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
         var inbox = Inbox.Open(new InboxOptions(directory) { Overwrite = true });
         var fast = new FastReceiver(_port, inbox, new QuietLines(), new FastReceiverOptions { Key = key });
-        _receiver = new Receiver(_port, inbox, new QuietLines(), new ClassicReceiverOptions { OffersFast = true }, fast);
+        _receiver = new Receiver(
+            _port,
+            inbox,
+            new QuietLines(),
+            new ClassicReceiverOptions { OffersFast = true },
+            fast
+        );
         _thread = new Thread(_receiver.Run);
         _thread.Start();
     }
@@ -52,7 +58,9 @@ internal sealed class OrdoTransfer : ITransferUnderTest
         var isDone = TrySend(port, file, to, lines, end.Token);
         var seconds = (LoopClock.Now - began).TotalSeconds;
         var there = Path.Combine(_directory, Path.GetFileName(file));
-        return isDone ? new Measured(new FileInfo(file).Length, seconds, SameFile.Is(file, there)) : new Measured(lines.Done, seconds, IsWhole: false);
+        return isDone
+            ? new Measured(new FileInfo(file).Length, seconds, SameFile.Is(file, there))
+            : new Measured(lines.Done, seconds, IsWhole: false);
     }
 
     /// <inheritdoc/>
@@ -71,7 +79,12 @@ internal sealed class OrdoTransfer : ITransferUnderTest
             if (_isClassic)
             {
                 using var source = SourceFile.Open(file);
-                return new ClassicSend(port, to.ToPeer(), lines).Run(source, Path.GetFileName(file), isMarked: false, stop) == SenderStep.Done;
+                return new ClassicSend(port, to.ToPeer(), lines).Run(
+                        source,
+                        Path.GetFileName(file),
+                        isMarked: false,
+                        stop
+                    ) == SenderStep.Done;
             }
 
             var options = new FastSendOptions(to.ToString()) { Key = _key };

@@ -12,35 +12,23 @@ internal sealed class QuietLines : ISenderLines, IReceiverLines
     public long Done { get; private set; }
 
     /// <inheritdoc/>
-    public void Classic(string line)
-    {
-    }
+    public void Classic(string line) { }
 
     /// <inheritdoc/>
     public void Progress(string name, long done, long size) => Done = done;
 
     /// <inheritdoc/>
-    public void Ready()
-    {
-    }
+    public void Ready() { }
 
     /// <inheritdoc/>
-    public void Happened(ClassicEvent happened, Peer from, ClassicStart start, long received)
-    {
-    }
+    public void Happened(ClassicEvent happened, Peer from, ClassicStart start, long received) { }
 
     /// <inheritdoc/>
-    public void Completed(Peer from, string asked, string name, long size, bool isFast)
-    {
-    }
+    public void Completed(Peer from, string asked, string name, long size, bool isFast) { }
 
     /// <inheritdoc/>
-    public void GivenUp(FileEnd end, Peer from, string asked, long size, string reason)
-    {
-    }
+    public void GivenUp(FileEnd end, Peer from, string asked, long size, string reason) { }
 
     /// <inheritdoc/>
-    public void Trouble(string line)
-    {
-    }
+    public void Trouble(string line) { }
 }

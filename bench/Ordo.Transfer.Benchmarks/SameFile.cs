@@ -6,7 +6,8 @@ namespace Ordo.Transfer.Benchmarks;
 internal static class SameFile
 {
     /// <summary>Compares them by their SHA-256.</summary>
-    public static bool Is(string one, string other) => File.Exists(other) && DigestOf(one).AsSpan().SequenceEqual(DigestOf(other));
+    public static bool Is(string one, string other) =>
+        File.Exists(other) && DigestOf(one).AsSpan().SequenceEqual(DigestOf(other));
 
     private static byte[] DigestOf(string path)
     {

@@ -6,7 +6,9 @@ using Ordo.CommandLine;
 
 namespace Ordo.Transfer.Benchmarks;
 
-/// <summary>The TFTP of the distribution (packages tftp-hpa and tftpd-hpa, RFC 1350): the usual way to send a file over UDP.</summary>
+/// <summary>
+/// The TFTP of the distribution (packages tftp-hpa and tftpd-hpa, RFC 1350): the usual way to send a file over UDP.
+/// </summary>
 internal sealed class TftpPeer : ITransferUnderTest
 {
     private readonly string _directory;
@@ -25,7 +27,18 @@ internal sealed class TftpPeer : ITransferUnderTest
             File.SetUnixFileMode(directory, (UnixFileMode)0x1FF);
         }
 
-        _server = Start("in.tftpd", "--foreground", "--listen", "--address", Server.ToString(), "--secure", "--create", "--user", Environment.UserName, directory);
+        _server = Start(
+            "in.tftpd",
+            "--foreground",
+            "--listen",
+            "--address",
+            Server.ToString(),
+            "--secure",
+            "--create",
+            "--user",
+            Environment.UserName,
+            directory
+        );
     }
 
     /// <inheritdoc/>
@@ -38,7 +51,17 @@ internal sealed class TftpPeer : ITransferUnderTest
         var there = Path.Combine(_directory, name);
         File.Delete(there);
         var began = LoopClock.Now;
-        using var client = Start("tftp", "-m", "binary", to.Address.ToString(), to.Port.ToString(CultureInfo.InvariantCulture), "-c", "put", file, name);
+        using var client = Start(
+            "tftp",
+            "-m",
+            "binary",
+            to.Address.ToString(),
+            to.Port.ToString(CultureInfo.InvariantCulture),
+            "-c",
+            "put",
+            file,
+            name
+        );
         using var killing = stop.Register(client.Kill);
         var hasEnded = client.WaitForExit(limit);
         if (!hasEnded)
@@ -72,10 +95,18 @@ internal sealed class TftpPeer : ITransferUnderTest
         var path = Array.Find(["/usr/sbin/", "/usr/bin/", "/sbin/", "/bin/"], folder => File.Exists(folder + program));
         if (path is null)
         {
-            throw new CommandException($"'{program}' is missing: install the packages tftp-hpa and tftpd-hpa, or leave out --peer.");
+            throw new CommandException(
+                $"'{program}' is missing: install the packages tftp-hpa and tftpd-hpa, or leave out --peer."
+            );
         }
 
-        var start = new ProcessStartInfo(path + program, words) { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true, UseShellExecute = false };
+        var start = new ProcessStartInfo(path + program, words)
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            RedirectStandardInput = true,
+            UseShellExecute = false,
+        };
         return Process.Start(start) ?? throw new UnreachableException("A new process was asked for.");
     }
 }

@@ -6,10 +6,15 @@ using Ordo.Transfer.Relay;
 
 namespace Ordo.Transfer.Benchmarks;
 
-/// <summary>The measurements of <c>dotnet run -c Release --project bench/Ordo.Transfer.Benchmarks --</c>; each prints a table of Markdown.</summary>
+/// <summary>
+/// The measurements of <c>dotnet run -c Release --project bench/Ordo.Transfer.Benchmarks --</c>; each prints a table of
+/// Markdown.
+/// </summary>
 /// <param name="folder">Where files go.</param>
 /// <param name="output">Where tables go.</param>
-/// <param name="stop">Ends them by an <see cref="OperationCanceledException"/>, with everything they have started.</param>
+/// <param name="stop">
+/// Ends them by an <see cref="OperationCanceledException"/>, with everything they have started.
+/// </param>
 internal sealed class TransferBench(string folder, TextWriter output, CancellationToken stop)
 {
     private const double Million = 1e6;
@@ -20,7 +25,9 @@ internal sealed class TransferBench(string folder, TextWriter output, Cancellati
     /// <summary>The classic protocol needs a round trip for each KB: this much of it tells its rate.</summary>
     private const int ClassicSize = 20_000_000;
 
-    /// <summary>The best of these counts: what else the machine does slows one down, and nothing makes one faster than it is.</summary>
+    /// <summary>
+    /// The best of these counts: what else the machine does slows one down, and nothing makes one faster than it is.
+    /// </summary>
     private const int Rounds = 3;
 
     /// <summary>The fast mode is to bring the whole file through every network.</summary>
@@ -57,14 +64,26 @@ internal sealed class TransferBench(string folder, TextWriter output, Cancellati
 
     /// <summary>Through networks that lose, delay and reorder.</summary>
     /// <param name="size">The bytes of the file.</param>
-    /// <param name="limit">How long one transfer by the others may take; what has arrived by then tells their rate.</param>
+    /// <param name="limit">
+    /// How long one transfer by the others may take; what has arrived by then tells their rate.
+    /// </param>
     /// <param name="hasPeer">Whether the TFTP of the distribution runs, too.</param>
     public IReadOnlyList<NetworkCell> Networks(long size, TimeSpan limit, bool hasPeer)
     {
         var cells = new List<NetworkCell>();
         var file = Write("network", size);
         output.WriteLine();
-        Row("loss", "round trip ms", "fast MB/s", "whole", "classic kB/s", "whole", "tftp kB/s", "whole", "fast / tftp");
+        Row(
+            "loss",
+            "round trip ms",
+            "fast MB/s",
+            "whole",
+            "classic kB/s",
+            "whole",
+            "tftp kB/s",
+            "whole",
+            "fast / tftp"
+        );
         Row("---:", "---:", "---:", "---", "---:", "---", "---:", "---", "---:");
 
         // Warm-up: the first 50 MB transfers of a process take twice as long, until their code is fully compiled.
@@ -86,16 +105,33 @@ internal sealed class TransferBench(string folder, TextWriter output, Cancellati
         const long Rate = 20_000_000;
         var files = new[] { Write("first", 400_000_000), Write("second", 400_000_000) };
         using var transfer = new OrdoTransfer(Folder("there"));
-        using var relay = new RelayThread(new RelayOptions(Any, transfer.Server) { Rate = Rate, Delay = TimeSpan.FromMilliseconds(10), Queue = TimeSpan.FromMilliseconds(20) });
+        using var relay = new RelayThread(
+            new RelayOptions(Any, transfer.Server)
+            {
+                Rate = Rate,
+                Delay = TimeSpan.FromMilliseconds(10),
+                Queue = TimeSpan.FromMilliseconds(20),
+            }
+        );
         var measured = new Measured[files.Length];
-        var threads = files.Select((file, i) => new Thread(() => measured[i] = transfer.Send(file, relay.Local, TimeSpan.FromSeconds(20), stop))).ToList();
+        var threads = files
+            .Select(
+                (file, i) =>
+                    new Thread(() => measured[i] = transfer.Send(file, relay.Local, TimeSpan.FromSeconds(20), stop))
+            )
+            .ToList();
         threads.ForEach(thread => thread.Start());
         threads.ForEach(thread => thread.Join());
         stop.ThrowIfCancellationRequested();
         var rates = measured.Select(one => one.Rate).ToList();
         var index = rates.Sum() * rates.Sum() / (rates.Count * rates.Sum(rate => rate * rate));
         output.WriteLine();
-        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"two at once through {Rate / Million:0} MB/s, round trip 20 ms, 20 s: {rates[0] / Million:0.0} and {rates[1] / Million:0.0} MB/s, Jain's index {index:0.000}"));
+        output.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"two at once through {Rate / Million:0} MB/s, round trip 20 ms, 20 s: {rates[0] / Million:0.0} and {rates[1] / Million:0.0} MB/s, Jain's index {index:0.000}"
+            )
+        );
     }
 
     private static IPEndPoint Any => new(IPAddress.Loopback, 0);
@@ -115,21 +151,37 @@ internal sealed class TransferBench(string folder, TextWriter output, Cancellati
             Whole(classic),
             tftp is { } peer ? Kilo(peer.Rate) : "",
             tftp is { } other ? Whole(other) : "",
-            tftp is { Bytes: > 0 } there ? string.Create(CultureInfo.InvariantCulture, $"{fast.Rate / there.Rate:0}") : "");
+            tftp is { Bytes: > 0 } there
+                ? string.Create(CultureInfo.InvariantCulture, $"{fast.Rate / there.Rate:0}")
+                : ""
+        );
         return new NetworkCell((int)(loss * 100), roundTripMs, fast, classic, tftp);
     }
 
     private static Func<IPEndPoint, RelayOptions> Shape(double loss, int roundTripMs) =>
-        server => new RelayOptions(Any, server) { Loss = loss, Reordered = loss / 2, Delay = TimeSpan.FromMilliseconds(roundTripMs / 2.0) };
+        server => new RelayOptions(Any, server)
+        {
+            Loss = loss,
+            Reordered = loss / 2,
+            Delay = TimeSpan.FromMilliseconds(roundTripMs / 2.0),
+        };
 
     /// <summary>The best rate; whole only when each of them was.</summary>
     private Measured Fast(string file, Func<IPEndPoint, RelayOptions> shape)
     {
-        var rounds = Enumerable.Range(0, Rounds).Select(_ => Through(shape, new OrdoTransfer(Folder("there")), file, FastLimit)).ToList();
+        var rounds = Enumerable
+            .Range(0, Rounds)
+            .Select(_ => Through(shape, new OrdoTransfer(Folder("there")), file, FastLimit))
+            .ToList();
         return rounds.MaxBy(round => round.Rate) with { IsWhole = rounds.TrueForAll(round => round.IsWhole) };
     }
 
-    private Measured Through(Func<IPEndPoint, RelayOptions> shape, ITransferUnderTest transfer, string file, TimeSpan limit)
+    private Measured Through(
+        Func<IPEndPoint, RelayOptions> shape,
+        ITransferUnderTest transfer,
+        string file,
+        TimeSpan limit
+    )
     {
         using (transfer)
         {
@@ -182,7 +234,8 @@ internal sealed class TransferBench(string folder, TextWriter output, Cancellati
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private static string Mega(double rate) => (rate / Million).ToString(rate >= 10 * Million ? "0" : "0.00", CultureInfo.InvariantCulture);
+    private static string Mega(double rate) =>
+        (rate / Million).ToString(rate >= 10 * Million ? "0" : "0.00", CultureInfo.InvariantCulture);
 
     private static string Kilo(double rate) => (rate / 1000).ToString("0.0", CultureInfo.InvariantCulture);
 

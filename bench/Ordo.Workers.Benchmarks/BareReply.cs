@@ -3,7 +3,9 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Benchmarks;
 
-/// <summary>The least that can answer a line, a REP socket and a thread: the measure of what libzmq itself can do.</summary>
+/// <summary>
+/// The least that can answer a line, a REP socket and a thread: the measure of what libzmq itself can do.
+/// </summary>
 internal sealed class BareReply : IDisposable
 {
     private static readonly byte[] Acknowledgement = Lines.ToBytes(Lines.Acknowledgement);
@@ -48,8 +50,7 @@ internal sealed class BareReply : IDisposable
             {
                 isLast = socket.Receive() is [[]];
                 socket.Send(Acknowledgement);
-            }
-            while (!isLast);
+            } while (!isLast);
 
             socket.Set(ZmqOption.Linger, ZmqLimits.LastMessageMs); // The last acknowledgement is still on its way.
         }

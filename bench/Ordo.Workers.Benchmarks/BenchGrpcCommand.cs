@@ -7,7 +7,10 @@ using Ordo.Workers.Grpc;
 
 namespace Ordo.Workers.Benchmarks;
 
-/// <summary><c>dotnet run -c Release --project bench/Ordo.Workers.Benchmarks -- grpc</c>: how many answers one stream of isprime gives.</summary>
+/// <summary>
+/// <c>dotnet run -c Release --project bench/Ordo.Workers.Benchmarks -- grpc</c>: how many answers one stream of isprime
+/// gives.
+/// </summary>
 internal static class BenchGrpcCommand
 {
     private static readonly TimeSpan DefaultTime = TimeSpan.FromSeconds(3);
@@ -18,35 +21,69 @@ internal static class BenchGrpcCommand
     /// <summary>Builds the verb.</summary>
     public static Verb Create()
     {
-        var seconds = VerbOptions.Seconds("--seconds", "How long it is measured, behind as long a time that is not counted, two seconds at most. Default 3.", 0.1, 600);
-        var server = VerbOptions.AddressOption("--server", "The server that is asked. Without it, one in this process.");
+        var seconds = VerbOptions.Seconds(
+            "--seconds",
+            "How long it is measured, behind as long a time that is not counted, two seconds at most. Default 3.",
+            0.1,
+            600
+        );
+        var server = VerbOptions.AddressOption(
+            "--server",
+            "The server that is asked. Without it, one in this process."
+        );
         var json = VerbOptions.Json();
         var verb = new Verb(
             "grpc",
             "Measures how many answers one stream of isprime gives over gRPC.",
             "dotnet run -c Release --project bench/Ordo.Workers.Benchmarks -- grpc",
-            "dotnet run -c Release --project bench/Ordo.Workers.Benchmarks -- grpc --server 127.0.0.1:7720 --seconds 10 --json")
+            "dotnet run -c Release --project bench/Ordo.Workers.Benchmarks -- grpc --server 127.0.0.1:7720 --seconds 10 --json"
+        )
         {
-            seconds, server, json,
+            seconds,
+            server,
+            json,
         };
-        verb.SetAction(async (parsed, _) =>
-        {
-            using var stop = new StopSignals();
-            return await RunAsync(parsed.GetValue(server), parsed.GetValue(seconds) ?? DefaultTime, parsed.GetValue(json), parsed.InvocationConfiguration.Output, stop.Token);
-        });
+        verb.SetAction(
+            async (parsed, _) =>
+            {
+                using var stop = new StopSignals();
+                return await RunAsync(
+                    parsed.GetValue(server),
+                    parsed.GetValue(seconds) ?? DefaultTime,
+                    parsed.GetValue(json),
+                    parsed.InvocationConfiguration.Output,
+                    stop.Token
+                );
+            }
+        );
         return verb;
     }
 
-    private static async Task<int> RunAsync(HostAndPort? server, TimeSpan time, bool json, TextWriter output, CancellationToken stop)
+    private static async Task<int> RunAsync(
+        HostAndPort? server,
+        TimeSpan time,
+        bool json,
+        TextWriter output,
+        CancellationToken stop
+    )
     {
         try
         {
-            await using var own = server is null ? await GrpcServer.StartAsync(new IPEndPoint(IPAddress.Loopback, 0), stop) : null;
+            await using var own = server is null
+                ? await GrpcServer.StartAsync(new IPEndPoint(IPAddress.Loopback, 0), stop)
+                : null;
             var asked = server ?? new HostAndPort($"{IPAddress.Loopback}", own!.Port);
-            var perSecond = await IsPrimeLoad.RunAsync(asked.ToUri(), time < LongestWarmUp ? time : LongestWarmUp, time, stop);
-            output.WriteLine(json
-                ? JsonSerializer.Serialize(new { answersPerSecond = Math.Round(perSecond) })
-                : string.Create(CultureInfo.InvariantCulture, $"{perSecond:F0} answers/s over one stream"));
+            var perSecond = await IsPrimeLoad.RunAsync(
+                asked.ToUri(),
+                time < LongestWarmUp ? time : LongestWarmUp,
+                time,
+                stop
+            );
+            output.WriteLine(
+                json
+                    ? JsonSerializer.Serialize(new { answersPerSecond = Math.Round(perSecond) })
+                    : string.Create(CultureInfo.InvariantCulture, $"{perSecond:F0} answers/s over one stream")
+            );
             return 0;
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)

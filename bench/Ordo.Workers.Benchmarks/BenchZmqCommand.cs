@@ -3,26 +3,40 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Benchmarks;
 
-/// <summary><c>dotnet run -c Release --project bench/Ordo.Workers.Benchmarks -- zmq</c>: how many lines the broker acknowledges, beside what libzmq's REQ and REP do bare.</summary>
+/// <summary>
+/// <c>dotnet run -c Release --project bench/Ordo.Workers.Benchmarks -- zmq</c>: how many lines the broker acknowledges,
+/// beside what libzmq's REQ and REP do bare.
+/// </summary>
 internal static class BenchZmqCommand
 {
-    /// <summary>How often both are measured, in turns: the best of each counts, as the machine does other things, too.</summary>
+    /// <summary>
+    /// How often both are measured, in turns: the best of each counts, as the machine does other things, too.
+    /// </summary>
     private const int Rounds = 15;
 
     /// <summary>Builds the verb.</summary>
     public static Verb Create()
     {
-        var seconds = VerbOptions.Seconds("--seconds", "How long each of the two is measured, in fifteen rounds. Default 3.", 0.1, 600);
+        var seconds = VerbOptions.Seconds(
+            "--seconds",
+            "How long each of the two is measured, in fifteen rounds. Default 3.",
+            0.1,
+            600
+        );
         var json = VerbOptions.Json();
         var verb = new Verb(
             "zmq",
             "Measures how many lines a second the broker acknowledges to one client over TCP, and beside it what a bare REP socket of libzmq does.",
             "dotnet run -c Release --project bench/Ordo.Workers.Benchmarks -- zmq",
-            "dotnet run -c Release --project bench/Ordo.Workers.Benchmarks -- zmq --seconds 10 --json")
+            "dotnet run -c Release --project bench/Ordo.Workers.Benchmarks -- zmq --seconds 10 --json"
+        )
         {
-            seconds, json,
+            seconds,
+            json,
         };
-        verb.SetAction((parsed, _) => RunAsync(parsed.GetValue(seconds) ?? TimeSpan.FromSeconds(3), parsed.GetValue(json)));
+        verb.SetAction(
+            (parsed, _) => RunAsync(parsed.GetValue(seconds) ?? TimeSpan.FromSeconds(3), parsed.GetValue(json))
+        );
         return verb;
     }
 
@@ -32,7 +46,9 @@ internal static class BenchZmqCommand
         var (bare, broker) = await Task.Run(() => MeasureAsync(duration / Rounds));
         if (isJson)
         {
-            Console.Out.WriteLine($$"""{"barePerSecond":{{bare:F0}},"brokerPerSecond":{{broker:F0}},"ratio":{{broker / bare:F3}}}""");
+            Console.Out.WriteLine(
+                $$"""{"barePerSecond":{{bare:F0}},"brokerPerSecond":{{broker:F0}},"ratio":{{broker / bare:F3}}}"""
+            );
             return 0;
         }
 

@@ -9,7 +9,9 @@ namespace Ordo.Workers.Benchmarks;
 /// <summary>One stream of isprime, as full as the server takes it.</summary>
 internal static class IsPrimeLoad
 {
-    /// <summary>A step through the numbers that leads to all of them, in no order: 2^32 divided by the golden ratio, odd.</summary>
+    /// <summary>
+    /// A step through the numbers that leads to all of them, in no order: 2^32 divided by the golden ratio, odd.
+    /// </summary>
     private const uint Step = 2654435769;
 
     /// <summary>Of so many answers one is compared with its number.</summary>
@@ -89,7 +91,9 @@ internal static class IsPrimeLoad
         var expected = string.Create(CultureInfo.InvariantCulture, $"{NumberAt(place)} is ");
         if (!answer.StartsWith(expected, StringComparison.Ordinal))
         {
-            throw new RpcException(new Status(StatusCode.DataLoss, $"number {place} was {NumberAt(place)}, and the answer is '{answer}'"));
+            throw new RpcException(
+                new Status(StatusCode.DataLoss, $"number {place} was {NumberAt(place)}, and the answer is '{answer}'")
+            );
         }
     }
 }

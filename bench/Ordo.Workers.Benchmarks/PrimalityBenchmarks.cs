@@ -5,7 +5,10 @@ using Ordo.Workers.Machine.Arithmetic;
 
 namespace Ordo.Workers.Benchmarks;
 
-/// <summary>Tests for primality on one core; the time is that of one number. The bars: a million of 32 bit a second, 150 000 primes of 64 bit.</summary>
+/// <summary>
+/// Tests for primality on one core; the time is that of one number. The bars: a million of 32 bit a second, 150 000
+/// primes of 64 bit.
+/// </summary>
 public class PrimalityBenchmarks
 {
     private const int Count = 1024;
@@ -26,7 +29,12 @@ public class PrimalityBenchmarks
         _primes32 = Numbers(() => PrimeFrom(random.NextBits() >> 32));
         _any64 = Numbers(random.NextBits);
         _primes64 = Numbers(() => PrimeFrom(random.NextBits() | (1UL << 63)));
-        _primes128 = [.. Enumerable.Range(0, CountOfLarge).Select(_ => PrimeFrom(((BigInteger)random.NextBits() << 64) | (BigInteger.One << 127)))];
+        _primes128 =
+        [
+            .. Enumerable
+                .Range(0, CountOfLarge)
+                .Select(_ => PrimeFrom(((BigInteger)random.NextBits() << 64) | (BigInteger.One << 127))),
+        ];
     }
 
     [Benchmark(Description = "any number of 32 bit", OperationsPerInvoke = Count)]

@@ -3,7 +3,9 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Benchmarks;
 
-/// <summary>Sends a line and waits for its acknowledgement, again and again, as a client of the classic mode does.</summary>
+/// <summary>
+/// Sends a line and waits for its acknowledgement, again and again, as a client of the classic mode does.
+/// </summary>
 internal static class RoundTrips
 {
     /// <summary>How many there are in a second.</summary>

@@ -2,7 +2,9 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Benchmarks;
 
-/// <summary>The broker as the verb runs it, on free ports of this machine and with a console that nobody reads.</summary>
+/// <summary>
+/// The broker as the verb runs it, on free ports of this machine and with a console that nobody reads.
+/// </summary>
 internal sealed class RunningBroker : IDisposable
 {
     private readonly BrokerHost _broker;

@@ -15,7 +15,9 @@ internal sealed record TcpLoad(int Connections, int Depth, TimeSpan Duration)
     /// <summary>Each is a thread here, and one in the server.</summary>
     public const int MaxConnections = PrimeServerOptions.MaxWorkers;
 
-    /// <summary>So many numbers and answers fit in the kernel's buffers of a socket: the two sides never wait for each other.</summary>
+    /// <summary>
+    /// So many numbers and answers fit in the kernel's buffers of a socket: the two sides never wait for each other.
+    /// </summary>
     public const int MaxDepth = 2048;
 
     /// <summary>Each answer takes microseconds; a client that waits so long is not served at all.</summary>
@@ -25,7 +27,10 @@ internal sealed record TcpLoad(int Connections, int Depth, TimeSpan Duration)
     /// <returns>Answers a second.</returns>
     public async Task<double> RunInProcessAsync(CancellationToken stop)
     {
-        var options = new PrimeServerOptions(new IPEndPoint(IPAddress.Loopback, 0)) { Workers = Math.Max(Connections, PrimeServerOptions.MinWorkers) };
+        var options = new PrimeServerOptions(new IPEndPoint(IPAddress.Loopback, 0))
+        {
+            Workers = Math.Max(Connections, PrimeServerOptions.MinWorkers),
+        };
         using var server = PrimeServer.Listen(options, static _ => { });
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var serving = OnThread(() => server.Run(ending.Token));
@@ -63,14 +68,19 @@ internal sealed record TcpLoad(int Connections, int Depth, TimeSpan Duration)
                 started = Stopwatch.GetTimestamp();
                 limit.CancelAfter(Duration);
             });
-            var answers = await Task.WhenAll(clients.Select(client => OnThread(() =>
-            {
-                start.SignalAndWait(stop);
-                return Ask(client, batches, limit.Token);
-            })));
+            var answers = await Task.WhenAll(
+                clients.Select(client =>
+                    OnThread(() =>
+                    {
+                        start.SignalAndWait(stop);
+                        return Ask(client, batches, limit.Token);
+                    })
+                )
+            );
             return answers.Sum() / Stopwatch.GetElapsedTime(started).TotalSeconds;
         }
-        catch (Exception failure) when (stop.IsCancellationRequested && failure is SocketException or ObjectDisposedException or IOException)
+        catch (Exception failure)
+            when (stop.IsCancellationRequested && failure is SocketException or ObjectDisposedException or IOException)
         {
             throw new OperationCanceledException(stop);
         }
@@ -91,15 +101,16 @@ internal sealed record TcpLoad(int Connections, int Depth, TimeSpan Duration)
         {
             var (numbers, expected) = batches[round++];
             client.Send(numbers);
-            for (var length = 0; length < expected.Length;)
+            for (var length = 0; length < expected.Length; )
             {
                 var more = Receive(client, came.AsSpan(length, expected.Length - length));
                 length += more > 0 ? more : throw new IOException("the server closed the connection.");
             }
 
-            answers += came.AsSpan().StartsWith(expected) ? batches.Depth : throw new IOException("an answer is wrong.");
-        }
-        while (!stop.IsCancellationRequested);
+            answers += came.AsSpan().StartsWith(expected)
+                ? batches.Depth
+                : throw new IOException("an answer is wrong.");
+        } while (!stop.IsCancellationRequested);
 
         return answers;
     }
@@ -112,13 +123,20 @@ internal sealed record TcpLoad(int Connections, int Depth, TimeSpan Duration)
         }
         catch (SocketException failure) when (failure.SocketErrorCode is SocketError.TimedOut or SocketError.WouldBlock)
         {
-            throw new IOException("a client waits for its turn: the server needs as many --workers as there are --connections.", failure);
+            throw new IOException(
+                "a client waits for its turn: the server needs as many --workers as there are --connections.",
+                failure
+            );
         }
     }
 
     private static Socket Connect(HostAndPort server)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = ReceiveTimeoutMs };
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp)
+        {
+            NoDelay = true,
+            ReceiveTimeout = ReceiveTimeoutMs,
+        };
         try
         {
             socket.Connect(server.Host, server.Port);
@@ -131,7 +149,9 @@ internal sealed record TcpLoad(int Connections, int Depth, TimeSpan Duration)
         }
     }
 
-    private static Task OnThread(Action action) => Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    private static Task OnThread(Action action) =>
+        Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    private static Task<long> OnThread(Func<long> function) => Task.Factory.StartNew(function, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    private static Task<long> OnThread(Func<long> function) =>
+        Task.Factory.StartNew(function, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 }

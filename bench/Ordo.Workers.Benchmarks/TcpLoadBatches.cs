@@ -4,7 +4,9 @@ using Ordo.Workers.Machine.Arithmetic;
 
 namespace Ordo.Workers.Benchmarks;
 
-/// <summary>What the clients of a measurement ask and are to hear, made beforehand so that only the server is measured.</summary>
+/// <summary>
+/// What the clients of a measurement ask and are to hear, made beforehand so that only the server is measured.
+/// </summary>
 internal sealed class TcpLoadBatches
 {
     /// <summary>Enough that no two neighbours are alike.</summary>
@@ -18,7 +20,12 @@ internal sealed class TcpLoadBatches
     {
         var random = new SeededRandom(1);
         Depth = depth;
-        _batches = [.. Enumerable.Range(0, Count).Select(_ => Batch([.. Enumerable.Range(0, depth).Select(_ => random.Below(int.MaxValue))]))];
+        _batches =
+        [
+            .. Enumerable
+                .Range(0, Count)
+                .Select(_ => Batch([.. Enumerable.Range(0, depth).Select(_ => random.Below(int.MaxValue))])),
+        ];
     }
 
     /// <summary>How many numbers a batch has.</summary>
@@ -30,7 +37,11 @@ internal sealed class TcpLoadBatches
     /// <summary>The batch of a round; they come again and again.</summary>
     public (byte[] Numbers, byte[] Answers) this[int round] => _batches[round % Count];
 
-    private static (byte[] Numbers, byte[] Answers) Batch(IReadOnlyList<int> numbers) => (
-        Encoding.ASCII.GetBytes(string.Concat(numbers.Select(number => $"{number}\n"))),
-        Encoding.ASCII.GetBytes(string.Concat(numbers.Select(number => Primality.IsPrime(number) ? "is prime" : "is not prime"))));
+    private static (byte[] Numbers, byte[] Answers) Batch(IReadOnlyList<int> numbers) =>
+        (
+            Encoding.ASCII.GetBytes(string.Concat(numbers.Select(number => $"{number}\n"))),
+            Encoding.ASCII.GetBytes(
+                string.Concat(numbers.Select(number => Primality.IsPrime(number) ? "is prime" : "is not prime"))
+            )
+        );
 }

@@ -9,7 +9,10 @@ using Ordo.Simulation;
 
 namespace Ordo.Lab;
 
-/// <summary>What the page calls. Times are microseconds of the world; everything else comes back as JSON (<see cref="Recorder"/>).</summary>
+/// <summary>
+/// What the page calls. Times are microseconds of the world; everything else comes back as JSON
+/// (<see cref="Recorder"/>).
+/// </summary>
 internal static partial class Program
 {
     private const int ShownVersion = 20; // Some of the commit behind it is enough.
@@ -28,7 +31,9 @@ internal static partial class Program
     internal static string Open(double seed, int members, string faults)
     {
         _recorder = new Recorder(new Experiment((ulong)seed, members, Read(faults)));
-        var version = typeof(Program).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion;
+        var version = typeof(Program)
+            .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!
+            .InformationalVersion;
         return version[..Math.Min(version.Length, ShownVersion)];
     }
 
@@ -53,13 +58,16 @@ internal static partial class Program
     [JSExport]
     internal static string Run(double until) => _recorder!.RunUntil(new Instant((long)until));
 
-    private static ManualFault[] Read(string faults) => [.. faults.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(ReadOne)];
+    private static ManualFault[] Read(string faults) =>
+        [.. faults.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(ReadOne)];
 
     private static ManualFault ReadOne(string text)
     {
         var words = text.Split(' ', 2, StringSplitOptions.TrimEntries);
         return words.Length == 2 && long.TryParse(words[0], NumberStyles.None, CultureInfo.InvariantCulture, out var at)
             ? new ManualFault(new Instant(at), words[1])
-            : throw new FormatException($"'{text}' is no fault: write the microsecond and what is done, as in 12500000 kill-2.");
+            : throw new FormatException(
+                $"'{text}' is no fault: write the microsecond and what is done, as in 12500000 kill-2."
+            );
     }
 }

@@ -9,7 +9,10 @@ using Ordo.State;
 
 namespace Ordo.Lab;
 
-/// <summary>Writes down what is to be seen of an experiment: how members stand every few milliseconds, and all messages and answers.</summary>
+/// <summary>
+/// Writes down what is to be seen of an experiment: how members stand every few milliseconds, and all messages and
+/// answers.
+/// </summary>
 internal sealed class Recorder
 {
     private static readonly TimeSpan Between = TimeSpan.FromMilliseconds(20);
@@ -23,7 +26,8 @@ internal sealed class Recorder
     {
         Experiment = experiment;
         var watch = experiment.World.Watch;
-        watch.OnSent = (link, message, arrives) => _messages.Add((link, KindOf(message), experiment.World.Events.Now, arrives));
+        watch.OnSent = (link, message, arrives) =>
+            _messages.Add((link, KindOf(message), experiment.World.Events.Now, arrives));
         watch.OnEnded = (attempt, ending, result) =>
         {
             if (TextOf(attempt.Command, ending, result) is { } text)
@@ -56,8 +60,7 @@ internal sealed class Recorder
             var next = world.Events.Now + Between;
             Experiment.RunUntil(next < until ? next : until);
             WriteFrame(json);
-        }
-        while (world.Events.Now < until && Experiment.Broken is null);
+        } while (world.Events.Now < until && Experiment.Broken is null);
         json.WriteEndArray();
         WriteMessages(json);
         WriteAnswers(json);
@@ -84,7 +87,10 @@ internal sealed class Recorder
         foreach (var host in world.Hosts)
         {
             var member = host.Serving?.Member;
-            newest = member is not null && (newest is null || member.State.Position > newest.Position) ? member.State : newest;
+            newest =
+                member is not null && (newest is null || member.State.Position > newest.Position)
+                    ? member.State
+                    : newest;
             WriteMember(json, host, member);
         }
 
@@ -105,8 +111,22 @@ internal sealed class Recorder
     private static void WriteMember(Utf8JsonWriter json, Host host, Member? member)
     {
         json.WriteStartObject();
-        json.WriteString("is", host.Process is null ? "down" : host.Process.IsPaused ? "frozen" : member is null ? "starting" : RoleOf(member.Order.Role));
-        json.WriteString("disk", host.DiskHangs ? "hangs" : host.DiskSlowness > 1 ? "slow" : host.Disk.CapacityBytes < long.MaxValue ? "full" : host.KeptByLyingDisk is not null ? "lies" : host.HasForeignDirectory ? "lied" : "");
+        json.WriteString(
+            "is",
+            host.Process is null ? "down"
+                : host.Process.IsPaused ? "frozen"
+                : member is null ? "starting"
+                : RoleOf(member.Order.Role)
+        );
+        json.WriteString(
+            "disk",
+            host.DiskHangs ? "hangs"
+                : host.DiskSlowness > 1 ? "slow"
+                : host.Disk.CapacityBytes < long.MaxValue ? "full"
+                : host.KeptByLyingDisk is not null ? "lies"
+                : host.HasForeignDirectory ? "lied"
+                : ""
+        );
         json.WriteBoolean("clock", host.Clock.WallOffsetMs == 0);
         if (member is not null)
         {
@@ -156,30 +176,34 @@ internal sealed class Recorder
         _answers.Clear();
     }
 
-    private static string RoleOf(RaftRole role) => role switch
-    {
-        RaftRole.Leader => "leader",
-        RaftRole.Follower => "follower",
-        _ => "candidate",
-    };
+    private static string RoleOf(RaftRole role) =>
+        role switch
+        {
+            RaftRole.Leader => "leader",
+            RaftRole.Follower => "follower",
+            _ => "candidate",
+        };
 
-    private static string KindOf(PeerMessage message) => message switch
-    {
-        AppendRequest => "entries",
-        AppendAccepted or AppendRejected => "stored",
-        PreVoteRequest or VoteRequest or TimeoutNow => "vote",
-        PreVoteReply or VoteReply => "voted",
-        ForwardedCommands or ForwardRefused => "command",
-        SnapshotChunk or SnapshotProgress => "snapshot",
-        _ => "beat",
-    };
+    private static string KindOf(PeerMessage message) =>
+        message switch
+        {
+            AppendRequest => "entries",
+            AppendAccepted or AppendRejected => "stored",
+            PreVoteRequest or VoteRequest or TimeoutNow => "vote",
+            PreVoteReply or VoteReply => "voted",
+            ForwardedCommands or ForwardRefused => "command",
+            SnapshotChunk or SnapshotProgress => "snapshot",
+            _ => "beat",
+        };
 
     private static string? TextOf(Command command, Ending ending, in CommandResult result)
     {
         var what = command switch
         {
-            NextCommand next when ending == Ending.Answered && result.Status == CommandStatus.Ok =>
-                result.First == result.Last ? $"{next.Name} {result.First}" : $"{next.Name} {result.First}–{result.Last}",
+            NextCommand next when ending == Ending.Answered && result.Status == CommandStatus.Ok => result.First
+            == result.Last
+                ? $"{next.Name} {result.First}"
+                : $"{next.Name} {result.First}–{result.Last}",
             NextCommand next => ending == Ending.Answered ? $"{next.Name}: refused" : next.Name,
             PublishCommand publish => $"{publish.Topic}: a message",
             _ => null,
@@ -187,6 +211,7 @@ internal sealed class Recorder
         return what is null ? null
             : ending == Ending.NotDone ? $"{what}: not done, to be tried again"
             : ending == Ending.Unknown ? $"{what}: no answer in time"
-            : result.Repeated ? $"{what} (asked again, the same answer)" : what;
+            : result.Repeated ? $"{what} (asked again, the same answer)"
+            : what;
     }
 }

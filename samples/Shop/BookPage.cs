@@ -9,10 +9,17 @@ internal sealed class BookPage(SqliteConnection connection, SqliteTransaction? t
     private const string Columns = "SELECT number, date, order_id, customer, cents, takes_back FROM documents";
 
     /// <summary>The invoice of an order, or the credit note that takes it back.</summary>
-    public Document? Find(string orderId, bool isCredit) => Read(
-        $"{Columns} WHERE order_id = $order AND (takes_back IS NOT NULL) = $credit", ("$order", orderId), ("$credit", isCredit)).SingleOrDefault();
+    public Document? Find(string orderId, bool isCredit) =>
+        Read(
+                $"{Columns} WHERE order_id = $order AND (takes_back IS NOT NULL) = $credit",
+                ("$order", orderId),
+                ("$credit", isCredit)
+            )
+            .SingleOrDefault();
 
-    /// <summary>Keys are forgotten after a while; who gave an order up should not be surprised by its invoice then.</summary>
+    /// <summary>
+    /// Keys are forgotten after a while; who gave an order up should not be surprised by its invoice then.
+    /// </summary>
     public void GiveUp(string orderId)
     {
         using var command = Command("INSERT OR IGNORE INTO given_up VALUES ($order)", ("$order", orderId));
@@ -21,17 +28,32 @@ internal sealed class BookPage(SqliteConnection connection, SqliteTransaction? t
 
     public bool IsGivenUp(string orderId)
     {
-        using var command = Command("SELECT EXISTS (SELECT 1 FROM given_up WHERE order_id = $order)", ("$order", orderId));
+        using var command = Command(
+            "SELECT EXISTS (SELECT 1 FROM given_up WHERE order_id = $order)",
+            ("$order", orderId)
+        );
         return (long)command.ExecuteScalar()! == 1;
     }
 
     public IReadOnlyList<Document> All() => Read($"{Columns} ORDER BY rowid");
 
-    public Document Add((string Number, DateOnly Date) given, string orderId, string customer, long cents, string? takesBack)
+    public Document Add(
+        (string Number, DateOnly Date) given,
+        string orderId,
+        string customer,
+        long cents,
+        string? takesBack
+    )
     {
         using var command = Command(
             "INSERT INTO documents VALUES ($number, $date, $order, $customer, $cents, $takesBack)",
-            ("$number", given.Number), ("$date", given.Date.ToString("O", CultureInfo.InvariantCulture)), ("$order", orderId), ("$customer", customer), ("$cents", cents), ("$takesBack", (object?)takesBack ?? DBNull.Value));
+            ("$number", given.Number),
+            ("$date", given.Date.ToString("O", CultureInfo.InvariantCulture)),
+            ("$order", orderId),
+            ("$customer", customer),
+            ("$cents", cents),
+            ("$takesBack", (object?)takesBack ?? DBNull.Value)
+        );
         command.ExecuteNonQuery();
         return new Document(given.Number, given.Date, orderId, customer, cents, takesBack);
     }
@@ -43,8 +65,16 @@ internal sealed class BookPage(SqliteConnection connection, SqliteTransaction? t
         var documents = new List<Document>();
         while (row.Read())
         {
-            documents.Add(new Document(
-                row.GetString(0), DateOnly.ParseExact(row.GetString(1), "O", CultureInfo.InvariantCulture), row.GetString(2), row.GetString(3), row.GetInt64(4), row.IsDBNull(5) ? null : row.GetString(5)));
+            documents.Add(
+                new Document(
+                    row.GetString(0),
+                    DateOnly.ParseExact(row.GetString(1), "O", CultureInfo.InvariantCulture),
+                    row.GetString(2),
+                    row.GetString(3),
+                    row.GetInt64(4),
+                    row.IsDBNull(5) ? null : row.GetString(5)
+                )
+            );
         }
 
         return documents;

@@ -4,9 +4,9 @@ using Ordo.Client;
 namespace Shop;
 
 /// <summary>
-/// Orders and their invoices, numbered without gaps, from 1 on in each year. The number is taken inside the transaction that writes the
-/// invoice, under a key made of the order's id: when the
-/// transaction rolls back, the number stays the order's, and the next attempt gets it again.
+/// Orders and their invoices, numbered without gaps, from 1 on in each year. The number is taken inside the transaction
+/// that writes the invoice, under a key made of the order's id: when the transaction rolls back, the number stays the
+/// order's, and the next attempt gets it again.
 /// </summary>
 internal sealed class InvoiceBook(ShopDatabase database, IOrdoClient ordo, TimeProvider clock)
 {
@@ -19,39 +19,60 @@ internal sealed class InvoiceBook(ShopDatabase database, IOrdoClient ordo, TimeP
     private DateOnly Today => DateOnly.FromDateTime(clock.GetLocalNow().DateTime);
 
     /// <summary>
-    /// Places an order and issues its invoice. The same order sent again gets the same invoice; after a failure that is no refusal,
-    /// sending it again is what to do.
+    /// Places an order and issues its invoice. The same order sent again gets the same invoice; after a failure that is
+    /// no refusal, sending it again is what to do.
     /// </summary>
     /// <returns>Null when the order was given up.</returns>
-    /// <exception cref="OrdoRefusedException">There is no number for it, and there will be none until somebody sees to it; nothing was
-    /// written.</exception>
+    /// <exception cref="OrdoRefusedException">There is no number for it, and there will be none until somebody sees to
+    /// it; nothing was written.</exception>
     /// <exception cref="OrdoException">No number was had; nothing was written.</exception>
-    /// <exception cref="SqliteException">The database refused; nothing was written, and the number waits for the next attempt.</exception>
-    public Task<Document?> PlaceAsync(Order order, CancellationToken cancellation) => WriteAsync(
-        async book => book.IsGivenUp(order.Id) ? null
-            : book.Find(order.Id, isCredit: false) ?? book.Add(await NumberAsync(_invoices, order.Id, cancellation), order.Id, order.Customer, order.Cents, takesBack: null),
-        cancellation);
+    /// <exception cref="SqliteException">
+    /// The database refused; nothing was written, and the number waits for the next attempt.
+    /// </exception>
+    public Task<Document?> PlaceAsync(Order order, CancellationToken cancellation) =>
+        WriteAsync(
+            async book =>
+                book.IsGivenUp(order.Id)
+                    ? null
+                    : book.Find(order.Id, isCredit: false)
+                        ?? book.Add(
+                            await NumberAsync(_invoices, order.Id, cancellation),
+                            order.Id,
+                            order.Customer,
+                            order.Cents,
+                            takesBack: null
+                        ),
+            cancellation
+        );
 
     /// <summary>
-    /// Takes an order back. Its invoice stays, as it is out in the world: a credit note with a number of its own names it. An order that
-    /// has none was given up, perhaps after its number was taken: that
-    /// is void then, for the reason that is given, and the order gets none any more.
+    /// Takes an order back. Its invoice stays, as it is out in the world: a credit note with a number of its own names
+    /// it. An order that has none was given up, perhaps after its number was taken: that is void then, for the reason
+    /// that is given, and the order gets none any more.
     /// </summary>
     /// <returns>The credit note; null when there was no invoice.</returns>
-    public Task<Document?> CancelAsync(string orderId, string reason, CancellationToken cancellation) => WriteAsync(
-        async book =>
-        {
-            if (book.Find(orderId, isCredit: false) is { } invoice)
+    public Task<Document?> CancelAsync(string orderId, string reason, CancellationToken cancellation) =>
+        WriteAsync(
+            async book =>
             {
-                return book.Find(orderId, isCredit: true)
-                    ?? book.Add(await NumberAsync(_creditNotes, orderId, cancellation), orderId, invoice.Customer, -invoice.Cents, takesBack: invoice.Number);
-            }
+                if (book.Find(orderId, isCredit: false) is { } invoice)
+                {
+                    return book.Find(orderId, isCredit: true)
+                        ?? book.Add(
+                            await NumberAsync(_creditNotes, orderId, cancellation),
+                            orderId,
+                            invoice.Customer,
+                            -invoice.Cents,
+                            takesBack: invoice.Number
+                        );
+                }
 
-            await VoidAsync(orderId, reason, cancellation);
-            book.GiveUp(orderId);
-            return null;
-        },
-        cancellation);
+                await VoidAsync(orderId, reason, cancellation);
+                book.GiveUp(orderId);
+                return null;
+            },
+            cancellation
+        );
 
     /// <summary>The whole book, in the order in which it was written.</summary>
     public IReadOnlyList<Document> List()
@@ -60,8 +81,8 @@ internal sealed class InvoiceBook(ShopDatabase database, IOrdoClient ordo, TimeP
         return new BookPage(connection, transaction: null).All();
     }
 
-    /// <summary>Nobody knows whether an order that failed has got a number. Asking with its key tells, or takes one, and then it is
-    /// void.</summary>
+    /// <summary>Nobody knows whether an order that failed has got a number. Asking with its key tells, or takes one,
+    /// and then it is void.</summary>
     private async Task VoidAsync(string orderId, string reason, CancellationToken cancellation)
     {
         try
@@ -75,9 +96,13 @@ internal sealed class InvoiceBook(ShopDatabase database, IOrdoClient ordo, TimeP
         }
     }
 
-    /// <summary>The next number of a kind, and the date that its document must bear. Whoever asks for the same order gets the
-    /// same.</summary>
-    private async Task<(string Number, DateOnly Date)> NumberAsync(ISequence numbers, string orderId, CancellationToken cancellation)
+    /// <summary>The next number of a kind, and the date that its document must bear. Whoever asks for the same order
+    /// gets the same.</summary>
+    private async Task<(string Number, DateOnly Date)> NumberAsync(
+        ISequence numbers,
+        string orderId,
+        CancellationToken cancellation
+    )
     {
         if (!_isReady)
         {
@@ -90,12 +115,12 @@ internal sealed class InvoiceBook(ShopDatabase database, IOrdoClient ordo, TimeP
         return (given.Texts[0], given.Date!.Value);
     }
 
-    private static NumberFormat Yearly(string kind) => new($"{kind}-{{yyyy}}-{{id:00000}}", NumberPeriod.Year) { Chronological = true };
+    private static NumberFormat Yearly(string kind) =>
+        new($"{kind}-{{yyyy}}-{{id:00000}}", NumberPeriod.Year) { Chronological = true };
 
     /// <summary>
-    /// Does some work in a transaction. SQLite takes one writer at a time, and lets a thread wait for each of the others; here they wait
-    /// without one, because the writer itself
-    /// needs a thread when its number comes.
+    /// Does some work in a transaction. SQLite takes one writer at a time, and lets a thread wait for each of the
+    /// others; here they wait without one, because the writer itself needs a thread when its number comes.
     /// </summary>
     private async Task<T> WriteAsync<T>(Func<BookPage, Task<T>> work, CancellationToken cancellation)
     {

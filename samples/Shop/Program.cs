@@ -2,7 +2,8 @@ using Shop;
 
 var builder = WebApplication.CreateBuilder(args);
 
-// A cluster is named: its client. None is named: a member in this process, with its data below the content root. What follows cannot tell the two apart.
+// A cluster is named: its client. None is named: a member in this process, with its data below the content root. What
+// follows cannot tell the two apart.
 if (builder.Configuration.GetSection("Ordo:Endpoints").Exists())
 {
     builder.Services.AddOrdoClient();

@@ -4,5 +4,6 @@ namespace Shop;
 /// <param name="zone">Such as <c>Europe/Berlin</c>; null for the zone of this machine.</param>
 internal sealed class ShopClock(string? zone) : TimeProvider
 {
-    public override TimeZoneInfo LocalTimeZone { get; } = zone is null ? TimeZoneInfo.Local : TimeZoneInfo.FindSystemTimeZoneById(zone);
+    public override TimeZoneInfo LocalTimeZone { get; } =
+        zone is null ? TimeZoneInfo.Local : TimeZoneInfo.FindSystemTimeZoneById(zone);
 }

@@ -7,11 +7,17 @@ builder.Services.AddReplica<SwitchBoard>("switches"); // Every program has the w
 builder.Services.AddProblemDetails();
 
 var app = builder.Build();
-app.UseExceptionHandler(new ExceptionHandlerOptions { StatusCodeSelector = failure => failure is OrdoException ? 503 : 500 }); // Without a majority nothing changes.
+app.UseExceptionHandler(
+    new ExceptionHandlerOptions { StatusCodeSelector = failure => failure is OrdoException ? 503 : 500 }
+); // Without a majority nothing changes.
 
 // Changed in every program, in one order; the answer is what the switch was before.
-app.MapPut("/switches/{name}", (string name, bool on, IReplica<SwitchBoard> board) => board.SubmitAsync(new Switched(name, on)));
+app.MapPut("/switches/{name}", (string name, bool on, IReplica<SwitchBoard> board) =>
+    board.SubmitAsync(new Switched(name, on))
+);
 
 // From this program's own memory, without asking anybody.
-app.MapGet("/switches/{name}", (string name, IReplica<SwitchBoard> board) => board.Read(state => state.On.Contains(name)));
+app.MapGet("/switches/{name}", (string name, IReplica<SwitchBoard> board) =>
+    board.Read(state => state.On.Contains(name))
+);
 await app.RunAsync();

@@ -2,8 +2,16 @@ using Ordo.Client;
 
 namespace Worker;
 
-/// <summary>Takes a ticket number every now and then and prints it: <c>Every</c> (default one second) and <c>Count</c> (default without end) come from the configuration.</summary>
-internal sealed partial class TicketPrinter(IOrdoClient ordo, IConfiguration configuration, IHostApplicationLifetime program, ILogger<TicketPrinter> log) : BackgroundService
+/// <summary>
+/// Takes a ticket number every now and then and prints it: <c>Every</c> (default one second) and <c>Count</c> (default
+/// without end) come from the configuration.
+/// </summary>
+internal sealed partial class TicketPrinter(
+    IOrdoClient ordo,
+    IConfiguration configuration,
+    IHostApplicationLifetime program,
+    ILogger<TicketPrinter> log
+) : BackgroundService
 {
     private readonly ISequence _tickets = ordo.Sequence("tickets");
     private readonly TimeSpan _every = configuration.GetValue("Every", TimeSpan.FromSeconds(1));
@@ -17,7 +25,8 @@ internal sealed partial class TicketPrinter(IOrdoClient ordo, IConfiguration con
         }
         catch (OrdoRefusedException refused)
         {
-            // Asking again changes nothing: the numbers are used up, or the cluster is another one. Somebody has to see to it.
+            // Asking again changes nothing: the numbers are used up, or the cluster is another one. Somebody has to see
+            // to it.
             LogRefused(refused.Message);
             Environment.ExitCode = 1;
         }
@@ -28,7 +37,7 @@ internal sealed partial class TicketPrinter(IOrdoClient ordo, IConfiguration con
     private async Task PrintAsync(CancellationToken stopping)
     {
         using var timer = new PeriodicTimer(_every);
-        for (var printed = 0; printed < _count && !stopping.IsCancellationRequested;)
+        for (var printed = 0; printed < _count && !stopping.IsCancellationRequested; )
         {
             if (await TryPrintAsync(stopping))
             {
@@ -49,7 +58,10 @@ internal sealed partial class TicketPrinter(IOrdoClient ordo, IConfiguration con
         catch (OrdoCanceledException canceled)
         {
             // The program stops while a number is on its way. Nobody will have it, so it is told here.
-            var outcome = await canceled.Outcome.ContinueWith(done => done.IsCompletedSuccessfully ? $"{done.Result}" : "none that is known of", TaskScheduler.Default);
+            var outcome = await canceled.Outcome.ContinueWith(
+                done => done.IsCompletedSuccessfully ? $"{done.Result}" : "none that is known of",
+                TaskScheduler.Default
+            );
             LogUnused(outcome);
             return false;
         }

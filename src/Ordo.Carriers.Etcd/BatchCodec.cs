@@ -3,8 +3,8 @@ using Ordo.Machine;
 namespace Ordo.Carriers.Etcd;
 
 /// <summary>The value of a key of the log: an age, and commands (docs/FORMATS.md, "Keys in etcd").</summary>
-/// <remarks>Commands that follow each other differ in a few bytes, and only those are written: etcd keeps each value until somebody
-/// compacts it, and flushes small ones faster.</remarks>
+/// <remarks>Commands that follow each other differ in a few bytes, and only those are written: etcd keeps each value
+/// until somebody compacts it, and flushes small ones faster.</remarks>
 internal static class BatchCodec
 {
     private const int MostCommands = 1 << 15; // A term has 16 bits for the place.
@@ -18,7 +18,11 @@ internal static class BatchCodec
         var value = new ByteWriter();
         value.Var((ulong)ageMs);
         ReadOnlySpan<byte> before = [];
-        for (int taken = 0, bytes = 0; taken < MostCommands && commands.TryPeek(out var next) && (taken == 0 || bytes + next.Length <= MostBytes); taken++)
+        for (
+            int taken = 0, bytes = 0;
+            taken < MostCommands && commands.TryPeek(out var next) && (taken == 0 || bytes + next.Length <= MostBytes);
+            taken++
+        )
         {
             var command = commands.Dequeue().Span;
             if (!TryPatch(value, before, command))
@@ -74,7 +78,9 @@ internal static class BatchCodec
         return reader.IsComplete;
     }
 
-    /// <summary>Writes the places where a command differs from the one before it, each with its byte, if that is shorter.</summary>
+    /// <summary>
+    /// Writes the places where a command differs from the one before it, each with its byte, if that is shorter.
+    /// </summary>
     private static bool TryPatch(ByteWriter value, ReadOnlySpan<byte> before, ReadOnlySpan<byte> command)
     {
         if (command.Length != before.Length || command.Length > LongestPatched)

@@ -3,8 +3,13 @@ using Ordo.Machine;
 
 namespace Ordo.Carriers.Etcd;
 
-/// <summary>The origin of a batch's first command. Its key begins with that, so the keys of a member sort as its commands do.</summary>
-/// <remarks>The key ends with a hash of the value: whoever writes it once more changes neither its bytes nor its create revision.</remarks>
+/// <summary>
+/// The origin of a batch's first command. Its key begins with that, so the keys of a member sort as its commands do.
+/// </summary>
+/// <remarks>
+/// The key ends with a hash of the value: whoever writes it once more changes neither its bytes nor its create
+/// revision.
+/// </remarks>
 internal readonly record struct BatchName(MemberId Member, ulong Boot, ulong Number)
 {
     public const string Log = "log/";

@@ -9,7 +9,9 @@ using Ordo.Storage;
 
 namespace Ordo.Carriers.Etcd;
 
-/// <summary>Makes sure that a member's directory and the keys below a prefix are of one cluster, and of one history.</summary>
+/// <summary>
+/// Makes sure that a member's directory and the keys below a prefix are of one cluster, and of one history.
+/// </summary>
 internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
 {
     private const string KnownFile = "etcd"; // The newest batch that the member had, which may be newer than its snapshot.
@@ -26,7 +28,9 @@ internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
 
     private string Mark => _own.Mark.ToString();
 
-    /// <summary>Enters the member. False while there is no cluster, and this member may not begin one (PROMISES 9).</summary>
+    /// <summary>
+    /// Enters the member. False while there is no cluster, and this member may not begin one (PROMISES 9).
+    /// </summary>
     /// <param name="revision">Where its snapshot ends.</param>
     /// <exception cref="MemberInvariantException">It does not belong here.</exception>
     public async Task<bool> TryEnterAsync(long revision, bool bootstrap)
@@ -38,7 +42,9 @@ internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
         {
             if (known is not null)
             {
-                throw new MemberInvariantException($"Nothing below '{keys.Prefix}' in etcd knows this member, which has run before: this is another etcd, or another prefix (etcd:prefix).");
+                throw new MemberInvariantException(
+                    $"Nothing below '{keys.Prefix}' in etcd knows this member, which has run before: this is another etcd, or another prefix (etcd:prefix)."
+                );
             }
 
             List<Hello> others = [.. found.Below("members/").Select(other => other.Greeting)];
@@ -50,20 +56,35 @@ internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
             EnsureSameCluster(others, isRestored);
 
             // A new cluster's age begins at the wall clock of whoever comes first, so that people can read times.
-            RequestOp[] beginning = others.Count > 0 ? [] : [keys.Put("floor", revision), keys.Put("clock", _ageMs > 0 ? _ageMs : TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds())];
-            await keys.WriteIfAsync(keys.NotPutSince(KeyRange.Of("members/"), found.Revision), [keys.Put(Directory, Mark), Greeting(), .. beginning]);
+            RequestOp[] beginning =
+                others.Count > 0
+                    ? []
+                    :
+                    [
+                        keys.Put("floor", revision),
+                        keys.Put(
+                            "clock",
+                            _ageMs > 0 ? _ageMs : TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds()
+                        ),
+                    ];
+            await keys.WriteIfAsync(
+                keys.NotPutSince(KeyRange.Of("members/"), found.Revision),
+                [keys.Put(Directory, Mark), Greeting(), .. beginning]
+            );
         }
 
         if (found[Directory]!.Text != Mark)
         {
             throw new MemberInvariantException(
-                $"Below '{keys.Prefix}' in etcd another directory is member {_own.From}. Give each cluster a prefix of its own (etcd:prefix). If the directory of this member was lost, give the new one a number that no member had.");
+                $"Below '{keys.Prefix}' in etcd another directory is member {_own.From}. Give each cluster a prefix of its own (etcd:prefix). If the directory of this member was lost, give the new one a number that no member had."
+            );
         }
 
         if (found[Start]?.Number > _boot)
         {
             throw new MemberInvariantException(
-                $"This is an older copy of the directory of member {_own.From}, which has been started since. Put the newest one back; if it is lost, give a new one a number that no member had.");
+                $"This is an older copy of the directory of member {_own.From}, which has been started since. Put the newest one back; if it is lost, give a new one a number that no member had."
+            );
         }
 
         if (known is null)
@@ -82,10 +103,17 @@ internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
         var known = Encoding.UTF8.GetString(SmallFile.TryLoad(member.Disk, KnownFile)!).Split(' ');
         (_known, var name) = (long.Parse(known[0], CultureInfo.InvariantCulture), BatchName.Log + known[1]);
         var found = await keys.ReadAsync(_known > revision ? ["lost", "floor", name] : ["lost"]);
-        return LossIn(found) ?? (_known > revision && found[name]?.Created != _known && found.Floor <= _known ? await SetBackAsync() : null);
+        return LossIn(found)
+            ?? (
+                _known > revision && found[name]?.Created != _known && found.Floor <= _known
+                    ? await SetBackAsync()
+                    : null
+            );
     }
 
-    /// <summary>Notes the newest batch that the member has, so that an etcd that was set back is known after a restart, too.</summary>
+    /// <summary>
+    /// Notes the newest batch that the member has, so that an etcd that was set back is known after a restart, too.
+    /// </summary>
     public void Remember(StoredKey? newest)
     {
         lock (_file)
@@ -94,7 +122,11 @@ internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
             {
                 if (IsNews(newest))
                 {
-                    SmallFile.Save(member.Disk, KnownFile, Encoding.UTF8.GetBytes($"{newest!.Created} {newest.Name[BatchName.Log.Length..]}"));
+                    SmallFile.Save(
+                        member.Disk,
+                        KnownFile,
+                        Encoding.UTF8.GetBytes($"{newest!.Created} {newest.Name[BatchName.Log.Length..]}")
+                    );
                     _known = newest.Created;
                 }
             }
@@ -107,7 +139,9 @@ internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
 
     public bool IsNews(StoredKey? newest) => newest?.Created > Volatile.Read(ref _known);
 
-    /// <summary>Tells members that had less, and so cannot notice it, that etcd was set back. Gives why this one stops.</summary>
+    /// <summary>
+    /// Tells members that had less, and so cannot notice it, that etcd was set back. Gives why this one stops.
+    /// </summary>
     public async Task<MemberInvariantException> SetBackAsync()
     {
         try
@@ -134,29 +168,39 @@ internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
         }
     }
 
-    private MemberInvariantException? LossIn(KeysRead found) => found["lost"] is { } finder ? Lost($"member {finder.Number}") : null;
+    private MemberInvariantException? LossIn(KeysRead found) =>
+        found["lost"] is { } finder ? Lost($"member {finder.Number}") : null;
 
-    private MemberInvariantException Lost(string who) => new(
-        $"etcd does not hold the newest commands of {who} any more: it was set back to an older snapshot, or somebody removed keys below '{keys.Prefix}'. This member has saved what it had, or what is left in etcd. How to go on with that: 'On an etcd' in docs/OPERATIONS.md.");
+    private MemberInvariantException Lost(string who) =>
+        new(
+            $"etcd does not hold the newest commands of {who} any more: it was set back to an older snapshot, or somebody removed keys below '{keys.Prefix}'. This member has saved what it had, or what is left in etcd. How to go on with that: 'On an etcd' in docs/OPERATIONS.md."
+        );
 
-    /// <summary>Whoever comes for the first time must know the name of the cluster, and look for the others where they are.</summary>
+    /// <summary>
+    /// Whoever comes for the first time must know the name of the cluster, and look for the others where they are.
+    /// </summary>
     private void EnsureSameCluster(List<Hello> others, bool isRestored)
     {
         if (isRestored && others.Count > 0)
         {
-            throw new MemberInvariantException($"Below '{keys.Prefix}' in etcd there is a cluster already. Give the restored one a new prefix (etcd:prefix).");
+            throw new MemberInvariantException(
+                $"Below '{keys.Prefix}' in etcd there is a cluster already. Give the restored one a new prefix (etcd:prefix)."
+            );
         }
 
         if (others.Exists(other => other.Roster?.Cluster != _own.Roster!.Cluster))
         {
-            throw new MemberInvariantException($"Below '{keys.Prefix}' in etcd there is a cluster of another name. Give each cluster a prefix of its own (etcd:prefix), and all its members the same cluster:name.");
+            throw new MemberInvariantException(
+                $"Below '{keys.Prefix}' in etcd there is a cluster of another name. Give each cluster a prefix of its own (etcd:prefix), and all its members the same cluster:name."
+            );
         }
 
         var listed = others.FindAll(other => PlaceOf(other) is not null); // Some may have been taken out of the list.
         if ((listed.Count > 0 ? listed : others).Find(other => PlaceOf(other) != other.Peers) is { } stranger)
         {
             throw new MemberInvariantException(
-                $"Below '{keys.Prefix}' in etcd member {stranger.From} is at {stranger.Peers}, and the list of members here says {PlaceOf(stranger) ?? "that there is none"}. Give each cluster a prefix of its own (etcd:prefix), and all its members the same list.");
+                $"Below '{keys.Prefix}' in etcd member {stranger.From} is at {stranger.Peers}, and the list of members here says {PlaceOf(stranger) ?? "that there is none"}. Give each cluster a prefix of its own (etcd:prefix), and all its members the same list."
+            );
         }
 
         string? PlaceOf(Hello other) => _own.Roster![other.From.Value]?.Peers;

@@ -8,7 +8,9 @@ using Ordo.Ordering.Raft;
 
 namespace Ordo.Carriers.Etcd;
 
-/// <summary>The way to etcd and back for one <see cref="EtcdLeader"/>: it stores batches, follows the log, and confirms reads.</summary>
+/// <summary>
+/// The way to etcd and back for one <see cref="EtcdLeader"/>: it stores batches, follows the log, and confirms reads.
+/// </summary>
 /// <remarks>docs/FORMATS.md says what stands below the prefix.</remarks>
 public sealed partial class EtcdCarrier : ICarrier
 {
@@ -53,23 +55,29 @@ public sealed partial class EtcdCarrier : ICarrier
         _trimming = new Trimming(_keys, member);
         _pump = new Timer(_ => Pump());
         member.Post(new GreetedInput(member.Greeting with { From = Formation.Carrier, Level = int.MaxValue })); // etcd does not care what it orders.
-        _running = Task.WhenAll(new[] { () => FollowAsync(bootstrap), ConfirmAsync, BeatAsync, TendAsync }.Select(work => GuardAsync(Task.Run(work))));
+        _running = Task.WhenAll(
+            new[] { () => FollowAsync(bootstrap), ConfirmAsync, BeatAsync, TendAsync }.Select(work =>
+                GuardAsync(Task.Run(work))
+            )
+        );
     }
 
     /// <summary>Gives what connects a member to etcd once it has read its directory.</summary>
     /// <param name="bootstrap">Whether it may begin a cluster where there is none.</param>
-    public static Func<CarrierMember, ICarrier> To(EtcdOptions options, bool bootstrap) => member => new EtcdCarrier(options, bootstrap, member);
+    public static Func<CarrierMember, ICarrier> To(EtcdOptions options, bool bootstrap) =>
+        member => new EtcdCarrier(options, bootstrap, member);
 
     /// <inheritdoc/>
     public string Name => _etcd.Name;
 
     /// <inheritdoc/>
-    public string? Refuses(MemberInput request) => request switch
-    {
-        SubmitInput => _failure ?? _etcd.Silence ?? _waitsFor ?? _noRoom ?? _notStored,
-        ReadInput { Local: false } => _failure ?? _etcd.Silence ?? _waitsFor,
-        _ => null,
-    };
+    public string? Refuses(MemberInput request) =>
+        request switch
+        {
+            SubmitInput => _failure ?? _etcd.Silence ?? _waitsFor ?? _noRoom ?? _notStored,
+            ReadInput { Local: false } => _failure ?? _etcd.Silence ?? _waitsFor,
+            _ => null,
+        };
 
     /// <inheritdoc/>
     public void Send(PeerMessage message)
@@ -77,9 +85,15 @@ public sealed partial class EtcdCarrier : ICarrier
         _gate.Tell(leader => leader.Receive(message));
         switch (message)
         {
-            case ForwardedCommands: Pump(); break; // In this thread: no other one must wake up first.
-            case ReadIndexRequest when _reads.CurrentCount == 0: _reads.Release(); break;
-            case MemberStatus status: _presence.Status = status; break;
+            case ForwardedCommands:
+                Pump();
+                break; // In this thread: no other one must wake up first.
+            case ReadIndexRequest when _reads.CurrentCount == 0:
+                _reads.Release();
+                break;
+            case MemberStatus status:
+                _presence.Status = status;
+                break;
         }
     }
 
@@ -170,7 +184,10 @@ public sealed partial class EtcdCarrier : ICarrier
     {
         while (!await _enrollment.TryEnterAsync(_gate.Ask(leader => leader.Revision), bootstrap))
         {
-            Change(ref _waitsFor, $"Below '{_keys.Prefix}' in etcd there is no cluster, and this member waits for one. See whether etcd:prefix is right; to begin a new cluster, start a member once with --bootstrap.");
+            Change(
+                ref _waitsFor,
+                $"Below '{_keys.Prefix}' in etcd there is no cluster, and this member waits for one. See whether etcd:prefix is right; to begin a new cluster, start a member once with --bootstrap."
+            );
             await Task.Delay(TendEvery, _stop.Token);
         }
 
@@ -183,14 +200,17 @@ public sealed partial class EtcdCarrier : ICarrier
 
         _waitsFor = null;
         await _snapshots.BeginAsync();
-        for (var goesOn = false; ;)
+        for (var goesOn = false; ; )
         {
-            var reached = goesOn && _gate.Ask(leader => leader.Newest) is { } newest ? newest.Created : await CatchUpAsync();
+            var reached =
+                goesOn && _gate.Ask(leader => leader.Newest) is { } newest ? newest.Created : await CatchUpAsync();
             goesOn = reached is { } revision && await WatchAsync(revision + 1);
         }
     }
 
-    /// <summary>Delivers what is put from a revision on. True when only the connection has ended, false when the history has.</summary>
+    /// <summary>
+    /// Delivers what is put from a revision on. True when only the connection has ended, false when the history has.
+    /// </summary>
     private async Task<bool> WatchAsync(long from)
     {
         await foreach (var news in _etcd.WatchAsync(_keys.LogFrom(from)))
@@ -208,16 +228,23 @@ public sealed partial class EtcdCarrier : ICarrier
         return true;
     }
 
-    /// <summary>Whether etcd still holds what the member has last seen there. It is asked behind the watch, which a restore ends.</summary>
+    /// <summary>
+    /// Whether etcd still holds what the member has last seen there. It is asked behind the watch, which a restore
+    /// ends.
+    /// </summary>
     private async Task<bool> IsWholeAsync()
     {
         var (newest, awaited) = _gate.Ask(leader => (leader.Newest, leader.Awaited));
         var found = await _keys.ReadAsync(new[] { "lost", newest?.Name, awaited }.OfType<string>());
         _enrollment.EnsureNotLost(found);
-        return (newest is null || found[newest.Name]?.Created == newest.Created) && (awaited is null || found[awaited] is not null);
+        return (newest is null || found[newest.Name]?.Created == newest.Created)
+            && (awaited is null || found[awaited] is not null);
     }
 
-    /// <summary>Delivers the log from the member's newest batch on. Gives up to which revision; null when it is to be done again.</summary>
+    /// <summary>
+    /// Delivers the log from the member's newest batch on. Gives up to which revision; null when it is to be done
+    /// again.
+    /// </summary>
     private async Task<long?> CatchUpAsync()
     {
         var (have, awaited) = _gate.Ask(leader => (leader.Revision, leader.Awaited));
@@ -226,7 +253,10 @@ public sealed partial class EtcdCarrier : ICarrier
         if (have < found.Floor)
         {
             _follows = _follows.Task.IsCompleted ? new(TaskCreationOptions.RunContinuationsAsynchronously) : _follows;
-            Change(ref _waitsFor, "This member lacks what the log in etcd has let go: it waits for the state of another member, which must run.");
+            Change(
+                ref _waitsFor,
+                "This member lacks what the log in etcd has let go: it waits for the state of another member, which must run."
+            );
             _leads.TrySetResult(); // Only to a leader does the member say how much it has taken.
             await _snapshots.BorrowAsync(_stop.Token);
             _waitsFor = null;
@@ -238,7 +268,10 @@ public sealed partial class EtcdCarrier : ICarrier
             return null;
         }
 
-        if (!_gate.Ask(leader => leader.GoesOnWith(log.FirstOrDefault())) || (awaited is not null && !log.Exists(batch => batch.Name == awaited)))
+        if (
+            !_gate.Ask(leader => leader.GoesOnWith(log.FirstOrDefault()))
+            || (awaited is not null && !log.Exists(batch => batch.Name == awaited))
+        )
         {
             throw await _enrollment.SetBackAsync();
         }
@@ -248,23 +281,36 @@ public sealed partial class EtcdCarrier : ICarrier
         return found.Revision;
     }
 
-    /// <summary>Gives a member that was killed what a restored etcd has behind its snapshot: a new cluster begins with that.</summary>
+    /// <summary>
+    /// Gives a member that was killed what a restored etcd has behind its snapshot: a new cluster begins with that.
+    /// </summary>
     private async Task SalvageAsync()
     {
         var have = _gate.Ask(leader => leader.Revision);
         var found = await _keys.ReadAsync("floor");
-        if (have >= found.Floor && await ReadLogAsync(have, found.Revision) is { } log && _gate.Ask(leader => leader.GoesOnWith(log.FirstOrDefault())))
+        if (
+            have >= found.Floor
+            && await ReadLogAsync(have, found.Revision) is { } log
+            && _gate.Ask(leader => leader.GoesOnWith(log.FirstOrDefault()))
+        )
         {
             await DeliverAsync(log);
         }
     }
 
-    /// <summary>The batches from a create revision on, in their order. Null when somebody has compacted between two pages.</summary>
+    /// <summary>
+    /// The batches from a create revision on, in their order. Null when somebody has compacted between two pages.
+    /// </summary>
     private async Task<List<StoredKey>?> ReadLogAsync(long from, long revision)
     {
         try
         {
-            return await _keys.LogAsync(revision).SelectMany(page => page).Where(batch => batch.Created >= from).OrderBy(batch => batch.Created).ToListAsync();
+            return await _keys
+                .LogAsync(revision)
+                .SelectMany(page => page)
+                .Where(batch => batch.Created >= from)
+                .OrderBy(batch => batch.Created)
+                .ToListAsync();
         }
         catch (RpcException failure) when (failure.StatusCode == StatusCode.OutOfRange)
         {
@@ -272,7 +318,9 @@ public sealed partial class EtcdCarrier : ICarrier
         }
     }
 
-    /// <summary>Delivers no faster than the member applies: in memory, commands take some twenty times their room in etcd.</summary>
+    /// <summary>
+    /// Delivers no faster than the member applies: in memory, commands take some twenty times their room in etcd.
+    /// </summary>
     private async ValueTask DeliverAsync(IEnumerable<StoredKey> batches)
     {
         foreach (var some in batches.Chunk(BatchesAtOnce))
@@ -288,7 +336,9 @@ public sealed partial class EtcdCarrier : ICarrier
         Pump(); // The next batch may have waited for these.
     }
 
-    /// <summary>Looks each second after all besides the order: the other members, the age, the room in etcd, and the old log.</summary>
+    /// <summary>
+    /// Looks each second after all besides the order: the other members, the age, the room in etcd, and the old log.
+    /// </summary>
     private async Task TendAsync()
     {
         using var timer = new PeriodicTimer(TendEvery);
@@ -296,19 +346,38 @@ public sealed partial class EtcdCarrier : ICarrier
         {
             await _follows.Task.WaitAsync(_stop.Token);
             await UnlessFullAsync(TendOnceAsync());
-            if (_gate.Ask(leader => leader.Newest) is var newest && _enrollment.IsNews(newest) && _remembers.IsCompleted)
+            if (
+                _gate.Ask(leader => leader.Newest) is var newest
+                && _enrollment.IsNews(newest)
+                && _remembers.IsCompleted
+            )
             {
                 // In a thread of its own, for which nobody waits: commands need no disk of this member.
-                _remembers = GuardAsync(Task.Factory.StartNew(() => _enrollment.Remember(newest), _stop.Token, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+                _remembers = GuardAsync(
+                    Task.Factory.StartNew(
+                        () => _enrollment.Remember(newest),
+                        _stop.Token,
+                        TaskCreationOptions.LongRunning,
+                        TaskScheduler.Default
+                    )
+                );
             }
-        }
-        while (await timer.WaitForNextTickAsync(_stop.Token));
+        } while (await timer.WaitForNextTickAsync(_stop.Token));
     }
 
     private async Task TendOnceAsync()
     {
         var (askedAt, hasTime) = (LeaderGate.Now, _chores.IsCompleted); // What is read next shows all that chores did before.
-        var found = await _keys.ReadAsync("age", "clock", "covered/", "floor", "lost", "members/", "status/", "wanted/");
+        var found = await _keys.ReadAsync(
+            "age",
+            "clock",
+            "covered/",
+            "floor",
+            "lost",
+            "members/",
+            "status/",
+            "wanted/"
+        );
         _enrollment.EnsureNotLost(found);
         var clock = found["clock"] ?? throw await _enrollment.SetBackAsync();
         _gate.Tell(leader => leader.Age.Hear(clock.Number, askedAt, LeaderGate.Now));
@@ -318,7 +387,11 @@ public sealed partial class EtcdCarrier : ICarrier
         if (await _presence.ShowAsync(found))
         {
             await (room < 0 ? Task.CompletedTask : AdvanceAsync(clock)); // Or the clock alone would fill etcd.
-            _chores = hasTime ? GuardAsync(UnlessFullAsync(Task.WhenAll(_snapshots.LendAsync(found, room), _trimming.TrimAsync(found)))) : _chores;
+            _chores = hasTime
+                ? GuardAsync(
+                    UnlessFullAsync(Task.WhenAll(_snapshots.LendAsync(found, room), _trimming.TrimAsync(found)))
+                )
+                : _chores;
         }
 
         await _trimming.TellAsync(found, _gate.Ask(leader => leader.Covered));
@@ -328,7 +401,10 @@ public sealed partial class EtcdCarrier : ICarrier
     private async Task AdvanceAsync(StoredKey clock)
     {
         var now = LeaderGate.Now;
-        if (_gate.Ask(leader => leader.Age.At(now)) is { } age && await _keys.WriteIfAsync(_keys.Unchanged(clock), _keys.Put(clock.Name, age)))
+        if (
+            _gate.Ask(leader => leader.Age.At(now)) is { } age
+            && await _keys.WriteIfAsync(_keys.Unchanged(clock), _keys.Put(clock.Name, age))
+        )
         {
             _gate.Tell(leader => leader.Age.Hear(age, now, now));
         }
@@ -339,9 +415,13 @@ public sealed partial class EtcdCarrier : ICarrier
     {
         var status = await _etcd.StatusAsync();
         var room = _options.MostBytes - status.DbSizeInUse;
-        Change(ref _noRoom, status.Errors.Any(alarm => alarm.Contains("NOSPACE", StringComparison.Ordinal)) ? OverQuota
-            : room < 0 ? $"etcd holds more than the {_options.MostBytes >> 20} MiB up to which Ordo writes (etcd:maxBytes). Have etcd forget its history: --auto-compaction-retention=5m."
-            : null);
+        Change(
+            ref _noRoom,
+            status.Errors.Any(alarm => alarm.Contains("NOSPACE", StringComparison.Ordinal)) ? OverQuota
+                : room < 0
+                    ? $"etcd holds more than the {_options.MostBytes >> 20} MiB up to which Ordo writes (etcd:maxBytes). Have etcd forget its history: --auto-compaction-retention=5m."
+                : null
+        );
         if (room < 0 && _gate.Ask(leader => leader.HasUnsaved))
         {
             _member.Post(new SnapshotDueInput()); // With a snapshot, what it covers can leave etcd.
@@ -362,7 +442,9 @@ public sealed partial class EtcdCarrier : ICarrier
         }
     }
 
-    /// <summary>Stops the member when some work fails. What it has applied may be the last copy, and is saved first.</summary>
+    /// <summary>
+    /// Stops the member when some work fails. What it has applied may be the last copy, and is saved first.
+    /// </summary>
     private async Task GuardAsync(Task work)
     {
         try
@@ -400,13 +482,17 @@ public sealed partial class EtcdCarrier : ICarrier
         }
     }
 
-    private string Explain(RpcException refusal) => refusal.Status.Detail switch
-    {
-        var detail when detail.Contains("space exceeded", StringComparison.Ordinal) => OverQuota,
-        var detail when detail.Contains("large", StringComparison.Ordinal) => $"etcd refuses this member: {detail}. Let it take 1.5 MiB, as it does by default (--max-request-bytes).",
-        var detail when refusal.StatusCode == StatusCode.Unimplemented => $"What answers is no {Name}: {detail.TrimEnd('.')}. Name the ports that etcd has for clients (etcd:servers).",
-        var detail => $"etcd refuses this member: {detail}. If it asks for a user, name one that may read and write below '{_keys.Prefix}' (etcd:user).",
-    };
+    private string Explain(RpcException refusal) =>
+        refusal.Status.Detail switch
+        {
+            var detail when detail.Contains("space exceeded", StringComparison.Ordinal) => OverQuota,
+            var detail when detail.Contains("large", StringComparison.Ordinal) =>
+                $"etcd refuses this member: {detail}. Let it take 1.5 MiB, as it does by default (--max-request-bytes).",
+            var detail when refusal.StatusCode == StatusCode.Unimplemented =>
+                $"What answers is no {Name}: {detail.TrimEnd('.')}. Name the ports that etcd has for clients (etcd:servers).",
+            var detail =>
+                $"etcd refuses this member: {detail}. If it asks for a user, name one that may read and write below '{_keys.Prefix}' (etcd:user).",
+        };
 
     /// <summary>Keeps why requests are refused, and tells it once.</summary>
     private void Change(ref string? reason, string? next)

@@ -30,13 +30,27 @@ internal sealed partial class EtcdConnection : IDisposable
         (_options, _log, _stop) = (options, log, stop);
         try
         {
-            _channels = [.. options.Servers.Select(server => GrpcChannel.ForAddress(
-                server.Contains("://", StringComparison.Ordinal) ? server : $"http://{server}",
-                new GrpcChannelOptions { MaxReceiveMessageSize = null, HttpClient = new HttpClient(Handler(options)) { Timeout = Timeout.InfiniteTimeSpan }, DisposeHttpClient = true }))];
+            _channels =
+            [
+                .. options.Servers.Select(server =>
+                    GrpcChannel.ForAddress(
+                        server.Contains("://", StringComparison.Ordinal) ? server : $"http://{server}",
+                        new GrpcChannelOptions
+                        {
+                            MaxReceiveMessageSize = null,
+                            HttpClient = new HttpClient(Handler(options)) { Timeout = Timeout.InfiniteTimeSpan },
+                            DisposeHttpClient = true,
+                        }
+                    )
+                ),
+            ];
         }
-        catch (Exception failure) when (failure is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
+        catch (Exception failure)
+            when (failure is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new MemberInvariantException($"etcd:authority, etcd:certificate and etcd:key must be files in PEM: {failure.Message}");
+            throw new MemberInvariantException(
+                $"etcd:authority, etcd:certificate and etcd:key must be files in PEM: {failure.Message}"
+            );
         }
 
         _stay = StayAt(0);
@@ -57,7 +71,10 @@ internal sealed partial class EtcdConnection : IDisposable
     {
         while (true)
         {
-            if (await TryAsync(_stay, (server, options) => call(server, options).ResponseAsync, limit ?? CallLimit) is { } answer)
+            if (
+                await TryAsync(_stay, (server, options) => call(server, options).ResponseAsync, limit ?? CallLimit) is
+                { } answer
+            )
             {
                 return answer;
             }
@@ -65,16 +82,18 @@ internal sealed partial class EtcdConnection : IDisposable
     }
 
     /// <summary>Renews a lease; null when the outcome is not known.</summary>
-    public Task<LeaseKeepAliveResponse?> KeepAliveAsync(long lease) => TryAsync(
-        _stay,
-        async (server, options) =>
-        {
-            using var call = new Lease.LeaseClient(server).LeaseKeepAlive(options);
-            await call.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease });
-            await call.RequestStream.CompleteAsync();
-            return (await call.ResponseStream.ReadAllAsync().ToListAsync()).FirstOrDefault()!;
-        },
-        CallLimit);
+    public Task<LeaseKeepAliveResponse?> KeepAliveAsync(long lease) =>
+        TryAsync(
+            _stay,
+            async (server, options) =>
+            {
+                using var call = new Lease.LeaseClient(server).LeaseKeepAlive(options);
+                await call.RequestStream.WriteAsync(new LeaseKeepAliveRequest { ID = lease });
+                await call.RequestStream.CompleteAsync();
+                return (await call.ResponseStream.ReadAllAsync().ToListAsync()).FirstOrDefault()!;
+            },
+            CallLimit
+        );
 
     /// <summary>What a watch says until its server fails, loses its leader, or is left for another one.</summary>
     public async IAsyncEnumerable<WatchResponse> WatchAsync(WatchRequest request)
@@ -82,7 +101,7 @@ internal sealed partial class EtcdConnection : IDisposable
         var stay = _stay;
         using var ends = CancellationTokenSource.CreateLinkedTokenSource(_stop, stay.Left.Token);
         using var watch = await TryAsync(stay, OpenAsync, CallLimit);
-        for (var hasNews = watch is not null; hasNews;)
+        for (var hasNews = watch is not null; hasNews; )
         {
             yield return watch!.ResponseStream.Current;
             try
@@ -95,21 +114,30 @@ internal sealed partial class EtcdConnection : IDisposable
             }
         }
 
-        async Task<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>> OpenAsync(CallInvoker server, CallOptions options)
+        async Task<AsyncDuplexStreamingCall<WatchRequest, WatchResponse>> OpenAsync(
+            CallInvoker server,
+            CallOptions options
+        )
         {
             ends.CancelAfter(CallLimit);
             var call = new Watch.WatchClient(server).Watch(options.Headers, cancellationToken: ends.Token);
             await call.RequestStream.WriteAsync(request);
             var isOpen = await call.ResponseStream.MoveNext(CancellationToken.None);
             ends.CancelAfter(Timeout.Infinite);
-            return isOpen ? call : throw new RpcException(new Status(StatusCode.Unavailable, "it ends watches at once"));
+            return isOpen
+                ? call
+                : throw new RpcException(new Status(StatusCode.Unavailable, "it ends watches at once"));
         }
     }
 
-    /// <summary>Asks the server how it is, and leaves it for the one that leads, which knows one hop sooner what is ordered.</summary>
+    /// <summary>
+    /// Asks the server how it is, and leaves it for the one that leads, which knows one hop sooner what is ordered.
+    /// </summary>
     public async Task<StatusResponse> StatusAsync()
     {
-        var status = await CallAsync((server, call) => new Maintenance.MaintenanceClient(server).StatusAsync(new StatusRequest(), call));
+        var status = await CallAsync(
+            (server, call) => new Maintenance.MaintenanceClient(server).StatusAsync(new StatusRequest(), call)
+        );
         if (status.Leader != status.Header.MemberId && _sought != (status.Leader, _stay)) // Once: it may be none of the list.
         {
             _sought = (status.Leader, _stay);
@@ -128,7 +156,12 @@ internal sealed partial class EtcdConnection : IDisposable
     {
         try
         {
-            var status = await new Maintenance.MaintenanceClient(_channels[server]).StatusAsync(new StatusRequest(), _headers, DateTime.UtcNow + CallLimit, _stop);
+            var status = await new Maintenance.MaintenanceClient(_channels[server]).StatusAsync(
+                new StatusRequest(),
+                _headers,
+                DateTime.UtcNow + CallLimit,
+                _stop
+            );
             if (status.Leader == status.Header.MemberId)
             {
                 await LeaveAsync(from, server);
@@ -147,7 +180,10 @@ internal sealed partial class EtcdConnection : IDisposable
         var askedAtMs = Environment.TickCount64;
         try
         {
-            var answer = await call(stay.Calls, new CallOptions(_headers ??= await HeadersAsync(stay), DateTime.UtcNow + limit, _stop));
+            var answer = await call(
+                stay.Calls,
+                new CallOptions(_headers ??= await HeadersAsync(stay), DateTime.UtcNow + limit, _stop)
+            );
             if (Interlocked.Exchange(ref _outage, null) is { IsTold: true })
             {
                 LogBack(Name);
@@ -171,8 +207,11 @@ internal sealed partial class EtcdConnection : IDisposable
 
     private void Missed(Status failure, long askedAtMs)
     {
-        var reason = failure.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Cancelled ? "no answer in time" : failure.DebugException?.GetBaseException().Message ?? failure.Detail;
-        var sentence = $"No {Name} orders anything ({reason.TrimEnd('.')}). See whether a majority of its servers runs, and whether etcd:servers is right: with https:// for TLS.";
+        var reason = failure.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Cancelled
+            ? "no answer in time"
+            : failure.DebugException?.GetBaseException().Message ?? failure.Detail;
+        var sentence =
+            $"No {Name} orders anything ({reason.TrimEnd('.')}). See whether a majority of its servers runs, and whether etcd:servers is right: with https:// for TLS.";
         var before = _outage;
         var outage = new Outage(before?.SinceMs ?? askedAtMs, sentence);
         _outage = outage = outage with { IsTold = outage.IsLong };
@@ -190,11 +229,19 @@ internal sealed partial class EtcdConnection : IDisposable
         return leaves;
     }
 
-    private Stay StayAt(int server) => new(server, _channels[server].CreateCallInvoker(), new CancellationTokenSource());
+    private Stay StayAt(int server) =>
+        new(server, _channels[server].CreateCallInvoker(), new CancellationTokenSource());
 
     /// <summary>A token gets old, too, when somebody changes users or roles.</summary>
     private static bool Passes(RpcException failure) =>
-        failure.StatusCode is StatusCode.Unavailable or StatusCode.DeadlineExceeded or StatusCode.Cancelled or StatusCode.Unknown or StatusCode.Internal or StatusCode.Aborted or StatusCode.Unauthenticated
+        failure.StatusCode
+            is StatusCode.Unavailable
+                or StatusCode.DeadlineExceeded
+                or StatusCode.Cancelled
+                or StatusCode.Unknown
+                or StatusCode.Internal
+                or StatusCode.Aborted
+                or StatusCode.Unauthenticated
         || failure.Status.Detail is "etcdserver: revision of auth store is old" or "etcdserver: too many requests";
 
     /// <summary>What each call says: who makes it, and that a server without a leader is to end it.</summary>
@@ -204,7 +251,17 @@ internal sealed partial class EtcdConnection : IDisposable
         if (_options.User.Split(':', 2) is [var name, var password])
         {
             var request = new AuthenticateRequest { Name = name, Password = password };
-            headers.Add("token", (await new Auth.AuthClient(stay.Calls).AuthenticateAsync(request, headers, DateTime.UtcNow + CallLimit, _stop)).Token);
+            headers.Add(
+                "token",
+                (
+                    await new Auth.AuthClient(stay.Calls).AuthenticateAsync(
+                        request,
+                        headers,
+                        DateTime.UtcNow + CallLimit,
+                        _stop
+                    )
+                ).Token
+            );
         }
 
         return headers;
@@ -215,7 +272,11 @@ internal sealed partial class EtcdConnection : IDisposable
         var tls = new SslClientAuthenticationOptions();
         if (options.Authority.Length > 0)
         {
-            var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+            var policy = new X509ChainPolicy
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                RevocationMode = X509RevocationMode.NoCheck,
+            };
             policy.CustomTrustStore.ImportFromPemFile(options.Authority);
             tls.CertificateChainPolicy = policy;
         }

@@ -6,12 +6,15 @@ using Ordo.State;
 
 namespace Ordo.Carriers.Etcd;
 
-/// <summary>Stands before one member where the leader of a cluster stands, and has etcd order: pure, and driven by calls.</summary>
+/// <summary>
+/// Stands before one member where the leader of a cluster stands, and has etcd order: pure, and driven by calls.
+/// </summary>
 /// <remarks>
-/// <para>The member is a learner and forwards its commands. A batch of them is one key of etcd; the order of all batches is that of
-/// their create revisions. They come back to every member as entries of a log that is committed already.</para>
-/// <para>The term of an entry says where it stands in etcd: the create revision of its batch, and its place in there. So a snapshot
-/// names the key at which it ends, and the log's own checks find an etcd that tells another story.</para>
+/// <para>The member is a learner and forwards its commands. A batch of them is one key of etcd; the order of all
+/// batches is that of their create revisions. They come back to every member as entries of a log that is committed
+/// already.</para>
+/// <para>The term of an entry says where it stands in etcd: the create revision of its batch, and its place in there.
+/// So a snapshot names the key at which it ends, and the log's own checks find an etcd that tells another story.</para>
 /// </remarks>
 internal sealed class EtcdLeader
 {
@@ -60,7 +63,9 @@ internal sealed class EtcdLeader
     /// <summary>What the member is to hear; whoever sends it empties the list.</summary>
     public List<PeerMessage> Messages { get; } = [];
 
-    /// <summary>The create revision of the newest batch that the member got: it must be there as long as no newer one is.</summary>
+    /// <summary>
+    /// The create revision of the newest batch that the member got: it must be there as long as no newer one is.
+    /// </summary>
     public long Revision { get; private set; }
 
     /// <summary>That batch; null while the member has only its snapshot.</summary>
@@ -69,7 +74,10 @@ internal sealed class EtcdLeader
     /// <summary>The batch of this member that etcd has taken, and not delivered yet: it must be there, too.</summary>
     public string? Awaited => _isStoring ? null : _underWay;
 
-    /// <summary>The newest batch that a durable snapshot of the member covers: this one must stay, and what was before it may go.</summary>
+    /// <summary>
+    /// The newest batch that a durable snapshot of the member covers: this one must stay, and what was before it may
+    /// go.
+    /// </summary>
     public long Covered { get; private set; }
 
     /// <summary>Whether the member has got more than its durable snapshots hold.</summary>
@@ -78,10 +86,14 @@ internal sealed class EtcdLeader
     /// <summary>Whether the member has to take what it got before more is delivered.</summary>
     public bool IsFarAhead => _index - _accepted > MostAhead;
 
-    /// <summary>When <see cref="TakeBatch"/> is to be asked again although nothing has happened: commands gather until then.</summary>
+    /// <summary>
+    /// When <see cref="TakeBatch"/> is to be asked again although nothing has happened: commands gather until then.
+    /// </summary>
     public Instant HeldUntil { get; private set; } = Instant.Forever;
 
-    /// <summary>Up to where the member has a snapshot that comes in; <see cref="long.MaxValue"/> once it is its state.</summary>
+    /// <summary>
+    /// Up to where the member has a snapshot that comes in; <see cref="long.MaxValue"/> once it is its state.
+    /// </summary>
     public long Installed { get; private set; }
 
     public HeardAge Age { get; } = new();
@@ -93,14 +105,23 @@ internal sealed class EtcdLeader
     {
         switch (message)
         {
-            case ForwardedCommands forwarded: Take(forwarded); break;
-            case ReadIndexRequest read: _reads.Add(read.Ticket); break;
-            case SnapshotProgress progress: Installed = Math.Max(Installed, progress.NextOffset); break;
+            case ForwardedCommands forwarded:
+                Take(forwarded);
+                break;
+            case ReadIndexRequest read:
+                _reads.Add(read.Ticket);
+                break;
+            case SnapshotProgress progress:
+                Installed = Math.Max(Installed, progress.NextOffset);
+                break;
             case AppendAccepted accepted:
                 _accepted = LogIndex.Max(_accepted, accepted.Match);
                 Installed = _hasInstalled && accepted.Match >= _index ? long.MaxValue : Installed;
                 break;
-            case AppendRejected rejected: throw new MemberInvariantException($"This member lacks what was ordered before {rejected.Rejected}. Start it again.");
+            case AppendRejected rejected:
+                throw new MemberInvariantException(
+                    $"This member lacks what was ordered before {rejected.Rejected}. Start it again."
+                );
         }
     }
 
@@ -121,7 +142,9 @@ internal sealed class EtcdLeader
         Messages.Add(piece with { Term = Reign });
     }
 
-    /// <summary>The next batch for etcd, if there is one. No other follows before this one is <see cref="Stored"/> and back.</summary>
+    /// <summary>
+    /// The next batch for etcd, if there is one. No other follows before this one is <see cref="Stored"/> and back.
+    /// </summary>
     public (string Name, ReadOnlyMemory<byte> Value)? TakeBatch(Instant now)
     {
         HeldUntil = Instant.Forever;
@@ -147,12 +170,24 @@ internal sealed class EtcdLeader
     /// <summary>etcd has the batch that was taken last.</summary>
     public void Stored() => _isStoring = false;
 
-    /// <summary>Whether the log goes on with the member's newest batch, and with no other that got its revision after a restore.</summary>
+    /// <summary>
+    /// Whether the log goes on with the member's newest batch, and with no other that got its revision after a restore.
+    /// </summary>
     /// <param name="first">The oldest one from <see cref="Revision"/> on.</param>
-    public bool GoesOnWith(StoredKey? first) => Revision <= Restored || (first?.Created == Revision
-        && (Newest is not null ? first.Name == Newest.Name : _hasInstalled || !IsNew(BatchName.Of(first) ?? throw first.Foreign())));
+    public bool GoesOnWith(StoredKey? first) =>
+        Revision <= Restored
+        || (
+            first?.Created == Revision
+            && (
+                Newest is not null
+                    ? first.Name == Newest.Name
+                    : _hasInstalled || !IsNew(BatchName.Of(first) ?? throw first.Foreign())
+            )
+        );
 
-    /// <summary>Batches of all members, in the order of their create revisions. What the member has of them is passed over.</summary>
+    /// <summary>
+    /// Batches of all members, in the order of their create revisions. What the member has of them is passed over.
+    /// </summary>
     /// <exception cref="MemberInvariantException">One of them is none, or comes from a copy of this member.</exception>
     public void Deliver(IEnumerable<StoredKey> batches, Instant now)
     {
@@ -176,7 +211,9 @@ internal sealed class EtcdLeader
         }
     }
 
-    /// <summary>The reads that are to be answered once the member has all commands that are in etcd from now on.</summary>
+    /// <summary>
+    /// The reads that are to be answered once the member has all commands that are in etcd from now on.
+    /// </summary>
     public List<long> TakeReads()
     {
         List<long> taken = [.. _reads];
@@ -184,13 +221,22 @@ internal sealed class EtcdLeader
         return taken;
     }
 
-    /// <summary>Where in the log the commands are that the member lacks, if there are any: behind what it has of each member.</summary>
-    /// <remarks>A put that lands before that is a repeat, or comes from an earlier boot: the state drops both (PROMISES 12).</remarks>
+    /// <summary>
+    /// Where in the log the commands are that the member lacks, if there are any: behind what it has of each member.
+    /// </summary>
+    /// <remarks>
+    /// A put that lands before that is a repeat, or comes from an earlier boot: the state drops both (PROMISES 12).
+    /// </remarks>
     public List<KeyRange> Lacking()
     {
         List<KeyRange> ranges = [];
         var from = BatchName.Log;
-        foreach (var reached in _reached.Values.Select(name => name.ToString()).Order(StringComparer.Ordinal).Take(MostRanges))
+        foreach (
+            var reached in _reached
+                .Values.Select(name => name.ToString())
+                .Order(StringComparer.Ordinal)
+                .Take(MostRanges)
+        )
         {
             ranges.Add(new KeyRange(from, reached[..(reached.LastIndexOf('/') + 1)]));
             from = $"{reached}."; // It sorts behind the hyphen before any hash.
@@ -199,10 +245,17 @@ internal sealed class EtcdLeader
         return [.. ranges, KeyRange.Of(BatchName.Log) with { From = from }];
     }
 
-    /// <summary>This is what was <see cref="Lacking"/>, with the floor, at some moment after the reads had come.</summary>
+    /// <summary>
+    /// This is what was <see cref="Lacking"/>, with the floor, at some moment after the reads had come.
+    /// </summary>
     public void Confirm(KeysRead found, List<long> reads)
     {
-        var revision = found.Below(BatchName.Log).Select(batch => batch.Created).Append(found.Floor).Append(Revision).Max();
+        var revision = found
+            .Below(BatchName.Log)
+            .Select(batch => batch.Created)
+            .Append(found.Floor)
+            .Append(Revision)
+            .Max();
         _confirmed.AddRange(reads.Select(ticket => (revision, ticket)));
         AnswerReads();
     }
@@ -228,10 +281,18 @@ internal sealed class EtcdLeader
             (_underWay, _back) = (null, FirstWaiting);
             _gathering.CameBack(now, _waiting.Count);
         }
-        else if (name.Member == _self && (name with { Number = name.Number + (ulong)_commands.Count }).IsBehind(new BatchName(_self, _boot, _back)))
+        else if (
+            name.Member == _self
+            && (name with { Number = name.Number + (ulong)_commands.Count }).IsBehind(
+                new BatchName(_self, _boot, _back)
+            )
+        )
         {
-            // A later start; or this one, in a machine that was copied with its memory. Callers would get the answers of others.
-            throw new MemberInvariantException($"Another process orders as member {_self}: a copy of it runs, or this is one. Stop one of them, and start the other again.");
+            // A later start; or this one, in a machine that was copied with its memory. Callers would get the answers
+            // of others.
+            throw new MemberInvariantException(
+                $"Another process orders as member {_self}: a copy of it runs, or this is one. Stop one of them, and start the other again."
+            );
         }
 
         (Revision, Newest, _delivered) = (batch.Created, batch, batch.Created);
@@ -280,7 +341,11 @@ internal sealed class EtcdLeader
     {
         if (_confirmed.Count > 0)
         {
-            Messages.AddRange(_confirmed.Where(read => read.Revision <= _delivered).Select(read => new ReadIndexReply(Reign, read.Ticket, _index)));
+            Messages.AddRange(
+                _confirmed
+                    .Where(read => read.Revision <= _delivered)
+                    .Select(read => new ReadIndexReply(Reign, read.Ticket, _index))
+            );
             _confirmed.RemoveAll(read => read.Revision <= _delivered);
         }
     }

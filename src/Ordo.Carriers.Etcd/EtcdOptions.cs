@@ -9,4 +9,11 @@ namespace Ordo.Carriers.Etcd;
 /// <param name="Certificate">A file in PEM with the certificate that this member shows; empty for none.</param>
 /// <param name="Key">A file in PEM with the key of that.</param>
 public sealed record EtcdOptions(
-    IReadOnlyList<string> Servers, string Prefix = "ordo/", long MostBytes = 1L << 30, string User = "", string Authority = "", string Certificate = "", string Key = "");
+    IReadOnlyList<string> Servers,
+    string Prefix = "ordo/",
+    long MostBytes = 1L << 30,
+    string User = "",
+    string Authority = "",
+    string Certificate = "",
+    string Key = ""
+);

@@ -2,9 +2,12 @@ using Ordo.Machine;
 
 namespace Ordo.Carriers.Etcd;
 
-/// <summary>The age of the cluster (PROMISES 4) as one member knows it: what etcd told last, and the moment since then.</summary>
-/// <remarks>The member that holds the lease key writes its own into etcd each second, and so makes it grow. Every batch carries that of
-/// its sender: a command that got the age of before a quiet night would lose that night of the life of its key.</remarks>
+/// <summary>
+/// The age of the cluster (PROMISES 4) as one member knows it: what etcd told last, and the moment since then.
+/// </summary>
+/// <remarks>The member that holds the lease key writes its own into etcd each second, and so makes it grow. Every batch
+/// carries that of its sender: a command that got the age of before a quiet night would lose that night of the life of
+/// its key.</remarks>
 internal sealed class HeardAge
 {
     private const long LongestStepMs = 2000; // While nobody writes it, it stands still: things live longer.
@@ -22,5 +25,6 @@ internal sealed class HeardAge
     }
 
     /// <summary>In ms; null when the member has not heard it lately, so that others may be far ahead.</summary>
-    public long? At(Instant now) => now < _freshUntil ? _ms + Math.Clamp((long)(now - _heardAt).TotalMilliseconds, 0, LongestStepMs) : null;
+    public long? At(Instant now) =>
+        now < _freshUntil ? _ms + Math.Clamp((long)(now - _heardAt).TotalMilliseconds, 0, LongestStepMs) : null;
 }

@@ -4,7 +4,9 @@ using Ordo.Node;
 
 namespace Ordo.Carriers.Etcd;
 
-/// <summary>Lets one thread at a time use the <see cref="EtcdLeader"/>, and passes on to the member what it says.</summary>
+/// <summary>
+/// Lets one thread at a time use the <see cref="EtcdLeader"/>, and passes on to the member what it says.
+/// </summary>
 /// <remarks>A loop of its own would cost each command two more wake-ups.</remarks>
 internal sealed class LeaderGate(EtcdLeader leader, Action<MemberInput> post)
 {
@@ -43,7 +45,9 @@ internal sealed class LeaderGate(EtcdLeader leader, Action<MemberInput> post)
         }
     }
 
-    /// <summary>Waits for something that the member or its disk has to do; false when it does not come. One waits at a time.</summary>
+    /// <summary>
+    /// Waits for something that the member or its disk has to do; false when it does not come. One waits at a time.
+    /// </summary>
     public async Task<bool> MemberAsync(Func<EtcdLeader, bool> isDone)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -21,35 +21,61 @@ internal sealed class Presence(EtcdConnection etcd, EtcdKeys keys, CarrierMember
     /// <summary>Gives the member what the others say, as if it were connected to them.</summary>
     public void Hear(KeysRead found)
     {
-        foreach (var other in member.Greeting.Roster!.Seats.Select(seat => seat.Id).Where(id => id != _self && id != Formation.Carrier))
+        foreach (
+            var other in member
+                .Greeting.Roster!.Seats.Select(seat => seat.Id)
+                .Where(id => id != _self && id != Formation.Carrier)
+        )
         {
-            if (found[$"members/{other}"] is { } greeting && _greeted.GetValueOrDefault(greeting.Name) != greeting.Changed)
+            if (
+                found[$"members/{other}"] is { } greeting
+                && _greeted.GetValueOrDefault(greeting.Name) != greeting.Changed
+            )
             {
                 _greeted[greeting.Name] = greeting.Changed;
                 member.Post(new GreetedInput(greeting.Greeting));
             }
 
-            member.Post(found[$"status/{other}"] is { } status ? new PeerInput(other, status.Message<MemberStatus>()) : new LinkDownInput(other));
+            member.Post(
+                found[$"status/{other}"] is { } status
+                    ? new PeerInput(other, status.Message<MemberStatus>())
+                    : new LinkDownInput(other)
+            );
         }
     }
 
-    /// <summary>Shows that the member runs, and gives whether it makes the age. Two that do so for a moment do no harm.</summary>
+    /// <summary>
+    /// Shows that the member runs, and gives whether it makes the age. Two that do so for a moment do no harm.
+    /// </summary>
     public async Task<bool> ShowAsync(KeysRead found)
     {
         try
         {
             if (_lease == 0 || await etcd.KeepAliveAsync(_lease) is { TTL: <= 0 })
             {
-                _lease = (await etcd.CallAsync((server, call) => new Lease.LeaseClient(server).LeaseGrantAsync(new LeaseGrantRequest { TTL = LeaseSeconds }, call))).ID;
+                _lease = (
+                    await etcd.CallAsync(
+                        (server, call) =>
+                            new Lease.LeaseClient(server).LeaseGrantAsync(
+                                new LeaseGrantRequest { TTL = LeaseSeconds },
+                                call
+                            )
+                    )
+                ).ID;
             }
 
             var shown = found[$"status/{_self}"];
-            if (Status is { } status && (shown?.Lease != _lease || shown.Message<MemberStatus>().Applied != status.Applied))
+            if (
+                Status is { } status
+                && (shown?.Lease != _lease || shown.Message<MemberStatus>().Applied != status.Applied)
+            )
             {
                 await keys.WriteAsync(keys.Put($"status/{_self}", StoredKey.ValueOf(status), _lease));
             }
 
-            return found["age"] is { } age ? age.Lease == _lease : await keys.WriteIfAsync(keys.Absent("age"), keys.Put("age", $"{_self}", _lease));
+            return found["age"] is { } age
+                ? age.Lease == _lease
+                : await keys.WriteIfAsync(keys.Absent("age"), keys.Put("age", $"{_self}", _lease));
         }
         catch (RpcException failure) when (failure.StatusCode == StatusCode.NotFound)
         {

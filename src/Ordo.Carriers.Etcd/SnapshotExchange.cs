@@ -6,21 +6,32 @@ using Ordo.Storage;
 
 namespace Ordo.Carriers.Etcd;
 
-/// <summary>Whoever comes when the log is cut gets the snapshot of another member, through etcd, which both reach for certain.</summary>
+/// <summary>
+/// Whoever comes when the log is cut gets the snapshot of another member, through etcd, which both reach for certain.
+/// </summary>
 internal sealed class SnapshotExchange(EtcdKeys keys, LeaderGate gate, CarrierMember member)
 {
     private readonly MemberId _self = member.Greeting.From;
 
     private string Wanted => $"wanted/{_self}";
 
-    /// <summary>Tells where the snapshot ends with which the member begins, whatever was told before: it needs no other one.</summary>
-    public Task BeginAsync() => keys.WriteAsync(keys.Put($"covered/{_self}", gate.Ask(leader => leader.Covered)), keys.Delete(Wanted), keys.Delete($"snapshot/{_self}/"));
+    /// <summary>
+    /// Tells where the snapshot ends with which the member begins, whatever was told before: it needs no other one.
+    /// </summary>
+    public Task BeginAsync() =>
+        keys.WriteAsync(
+            keys.Put($"covered/{_self}", gate.Ask(leader => leader.Covered)),
+            keys.Delete(Wanted),
+            keys.Delete($"snapshot/{_self}/")
+        );
 
     /// <summary>Asks for a snapshot, and gives it to the member.</summary>
     public async Task BorrowAsync(CancellationToken stop)
     {
         await keys.WriteAsync(keys.Put(Wanted, ""));
-        while ((await keys.ReadAsync(Wanted))[Wanted]?.Text is not { Length: > 0 } lender || !await TryInstallAsync(lender))
+        while (
+            (await keys.ReadAsync(Wanted))[Wanted]?.Text is not { Length: > 0 } lender || !await TryInstallAsync(lender)
+        )
         {
             await Task.Delay(EtcdCarrier.TendEvery, stop);
         }
@@ -54,7 +65,7 @@ internal sealed class SnapshotExchange(EtcdKeys keys, LeaderGate gate, CarrierMe
     /// <summary>False when the member has not taken all of it: a disk without room forgets what it has.</summary>
     private async Task<bool> TryInstallAsync(string lender)
     {
-        for (var offset = 0L; offset < long.MaxValue;)
+        for (var offset = 0L; offset < long.MaxValue; )
         {
             if ((await keys.ReadAsync($"snapshot/{_self}/{lender}/{offset:x16}")).Keys is not [var stored])
             {
@@ -65,7 +76,9 @@ internal sealed class SnapshotExchange(EtcdKeys keys, LeaderGate gate, CarrierMe
             var piece = stored.Message<SnapshotChunk>();
             if (piece.Bytes.IsEmpty)
             {
-                throw new MemberInvariantException($"The state of this cluster takes {(piece.Total + 1023) >> 10} KiB, and etcd has no room to pass it on. Raise etcd:maxBytes for all members while this one comes.");
+                throw new MemberInvariantException(
+                    $"The state of this cluster takes {(piece.Total + 1023) >> 10} KiB, and etcd has no room to pass it on. Raise etcd:maxBytes for all members while this one comes."
+                );
             }
 
             gate.Tell(leader => leader.Install(piece));
@@ -86,7 +99,21 @@ internal sealed class SnapshotExchange(EtcdKeys keys, LeaderGate gate, CarrierMe
         foreach (var part in member.Snapshot())
         {
             var fits = 2 * part.Total <= room;
-            await keys.WriteAsync(keys.Put($"{place}{part.Offset:x16}", StoredKey.ValueOf(new SnapshotChunk(part.Term, part.Index, part.Term, part.Offset, part.Total, fits ? part.Bytes : default))));
+            await keys.WriteAsync(
+                keys.Put(
+                    $"{place}{part.Offset:x16}",
+                    StoredKey.ValueOf(
+                        new SnapshotChunk(
+                            part.Term,
+                            part.Index,
+                            part.Term,
+                            part.Offset,
+                            part.Total,
+                            fits ? part.Bytes : default
+                        )
+                    )
+                )
+            );
             if (!fits)
             {
                 break;

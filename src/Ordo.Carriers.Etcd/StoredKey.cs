@@ -13,7 +13,8 @@ internal sealed record StoredKey(string Name, long Created, long Changed, ReadOn
 {
     public string Text => Encoding.UTF8.GetString(Value.Span);
 
-    public long Number => long.TryParse(Value.Span, NumberStyles.None, provider: null, out var number) ? number : throw Foreign();
+    public long Number =>
+        long.TryParse(Value.Span, NumberStyles.None, provider: null, out var number) ? number : throw Foreign();
 
     public Hello Greeting => HelloCodec.Read(Payload()).Hello ?? throw Foreign();
 
@@ -29,7 +30,9 @@ internal sealed record StoredKey(string Name, long Created, long Changed, ReadOn
         where T : PeerMessage => MessageCodec.TryRead(Payload()) as T ?? throw Foreign();
 
     public MemberInvariantException Foreign() =>
-        new($"The key '{Name}' below the prefix in etcd was not written by this version of Ordo. Give the cluster a prefix below which nobody else writes (etcd:prefix), or have the key removed.");
+        new(
+            $"The key '{Name}' below the prefix in etcd was not written by this version of Ordo. Give the cluster a prefix below which nobody else writes (etcd:prefix), or have the key removed."
+        );
 
     private byte[] Payload()
     {
@@ -46,5 +49,6 @@ internal sealed record KeysRead(long Revision, List<StoredKey> Keys)
 
     public StoredKey? this[string name] => Keys.Find(key => key.Name == name);
 
-    public IEnumerable<StoredKey> Below(string folder) => Keys.Where(key => key.Name.StartsWith(folder, StringComparison.Ordinal));
+    public IEnumerable<StoredKey> Below(string folder) =>
+        Keys.Where(key => key.Name.StartsWith(folder, StringComparison.Ordinal));
 }

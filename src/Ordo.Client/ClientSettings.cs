@@ -6,7 +6,15 @@ namespace Ordo.Client;
 
 /// <summary>Options that were checked, with the clock and the chance that tests replace.</summary>
 internal sealed record ClientSettings(
-    IReadOnlyList<Uri> Endpoints, Guid? ClusterId, TimeSpan Timeout, TimeSpan ConnectTimeout, TimeSpan StallTimeout, TimeSpan MaxBackoff, TimeProvider Clock, Random Random)
+    IReadOnlyList<Uri> Endpoints,
+    Guid? ClusterId,
+    TimeSpan Timeout,
+    TimeSpan ConnectTimeout,
+    TimeSpan StallTimeout,
+    TimeSpan MaxBackoff,
+    TimeProvider Clock,
+    Random Random
+)
 {
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(10);
@@ -19,7 +27,9 @@ internal sealed record ClientSettings(
     /// <summary>How long other listed members may take, before the first id, to say which cluster is theirs.</summary>
     public TimeSpan CompareTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How long a client that is closed takes to end its sessions; those left end by themselves after a day.</summary>
+    /// <summary>
+    /// How long a client that is closed takes to end its sessions; those left end by themselves after a day.
+    /// </summary>
     public TimeSpan EndTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
     private readonly long _epoch = Clock.GetTimestamp();
@@ -32,16 +42,18 @@ internal sealed record ClientSettings(
 
     /// <summary>Everything that is wrong with the options, a line each: key, value and what is allowed.</summary>
     public static List<string> Problems(OrdoClientOptions options) =>
-    [
-        .. options.Endpoints
-            .Where(endpoint => !MemberAddress.TryParse(endpoint, out _))
-            .Select(endpoint => $"Endpoints has '{endpoint}'; allowed: host:port, http://host:port or https://host:port."),
-        .. ProblemOfCertificate(options),
-        .. ProblemOf(nameof(options.Timeout), options.Timeout, Shortest, Longest),
-        .. ProblemOf(nameof(options.ConnectTimeout), options.ConnectTimeout, Shortest, TimeSpan.FromMinutes(1)),
-        .. ProblemOf(nameof(options.StallTimeout), options.StallTimeout, TimeSpan.FromMilliseconds(100), Longest),
-        .. ProblemOf(nameof(options.MaxBackoff), options.MaxBackoff, Shortest, Longest),
-    ];
+        [
+            .. options
+                .Endpoints.Where(endpoint => !MemberAddress.TryParse(endpoint, out _))
+                .Select(endpoint =>
+                    $"Endpoints has '{endpoint}'; allowed: host:port, http://host:port or https://host:port."
+                ),
+            .. ProblemOfCertificate(options),
+            .. ProblemOf(nameof(options.Timeout), options.Timeout, Shortest, Longest),
+            .. ProblemOf(nameof(options.ConnectTimeout), options.ConnectTimeout, Shortest, TimeSpan.FromMinutes(1)),
+            .. ProblemOf(nameof(options.StallTimeout), options.StallTimeout, TimeSpan.FromMilliseconds(100), Longest),
+            .. ProblemOf(nameof(options.MaxBackoff), options.MaxBackoff, Shortest, Longest),
+        ];
 
     public static ClientSettings Of(OrdoClientOptions options, TimeProvider clock, Random random)
     {
@@ -59,10 +71,20 @@ internal sealed record ClientSettings(
         }
 
         return new ClientSettings(
-            endpoints, options.ClusterId, options.Timeout, options.ConnectTimeout, options.StallTimeout, options.MaxBackoff, clock, random)
+            endpoints,
+            options.ClusterId,
+            options.Timeout,
+            options.ConnectTimeout,
+            options.StallTimeout,
+            options.MaxBackoff,
+            clock,
+            random
+        )
         {
             Token = options.Token,
-            Certificate = string.IsNullOrEmpty(options.Certificate) ? null : X509Certificate2.CreateFromPemFile(options.Certificate, options.CertificateKey),
+            Certificate = string.IsNullOrEmpty(options.Certificate)
+                ? null
+                : X509Certificate2.CreateFromPemFile(options.Certificate, options.CertificateKey),
         };
     }
 
@@ -70,12 +92,18 @@ internal sealed record ClientSettings(
     {
         try
         {
-            using var certificate = string.IsNullOrEmpty(options.Certificate) ? null : X509Certificate2.CreateFromPemFile(options.Certificate, options.CertificateKey);
+            using var certificate = string.IsNullOrEmpty(options.Certificate)
+                ? null
+                : X509Certificate2.CreateFromPemFile(options.Certificate, options.CertificateKey);
             return [];
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
+        catch (Exception failure)
+            when (failure is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
-            return [$"Certificate is '{options.Certificate}', CertificateKey '{options.CertificateKey}'; allowed: a certificate in PEM and its key: {failure.Message}"];
+            return
+            [
+                $"Certificate is '{options.Certificate}', CertificateKey '{options.CertificateKey}'; allowed: a certificate in PEM and its key: {failure.Message}",
+            ];
         }
     }
 

@@ -2,22 +2,27 @@ namespace Ordo.Client;
 
 /// <summary>A cluster as a program uses it.</summary>
 /// <remarks>
-/// One instance serves a whole process: it is safe for any number of threads, and callers that ask at the same time share its connection.
-/// It has no state of the cluster's, so that a test can stand in for it.
+/// One instance serves a whole process: it is safe for any number of threads, and callers that ask at the same time
+/// share its connection. It has no state of the cluster's, so that a test can stand in for it.
 /// </remarks>
 public interface IOrdoClient : IAsyncDisposable
 {
     /// <summary>A sequence by its name; nothing is asked of the cluster.</summary>
     /// <remarks>The sequence need not exist: its first <c>NextAsync</c> creates it with start 1 and step 1.</remarks>
     /// <param name="name">1 to 200 characters out of <c>A-Z a-z 0-9 . _ : -</c>.</param>
-    /// <param name="mustExist">Whether <c>NextAsync</c> of an unknown sequence is refused instead of creating it.</param>
+    /// <param name="mustExist">
+    /// Whether <c>NextAsync</c> of an unknown sequence is refused instead of creating it.
+    /// </param>
     /// <exception cref="ArgumentException">That is no name of a sequence.</exception>
     ISequence Sequence(string name, bool mustExist = false);
 
     /// <summary>All sequences in the ordinal order of their names.</summary>
     /// <remarks>They are read in pages: one that is created or removed meanwhile may be there or not.</remarks>
     /// <exception cref="OrdoNotDoneException">No member answered in time.</exception>
-    IAsyncEnumerable<SequenceInfo> ListSequencesAsync(ReadLevel read = ReadLevel.Linearizable, CancellationToken cancellationToken = default);
+    IAsyncEnumerable<SequenceInfo> ListSequencesAsync(
+        ReadLevel read = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>A topic by its name; nothing is asked of the cluster.</summary>
     /// <remarks>The topic need not exist: its first message creates it.</remarks>
@@ -26,12 +31,19 @@ public interface IOrdoClient : IAsyncDisposable
     /// <exception cref="ArgumentException">That is no name of a topic.</exception>
     ITopic Topic(string name, bool mustExist = false);
 
-    /// <summary>All topics in the ordinal order of their names, read in pages as <see cref="ListSequencesAsync"/> reads.</summary>
+    /// <summary>
+    /// All topics in the ordinal order of their names, read in pages as <see cref="ListSequencesAsync"/> reads.
+    /// </summary>
     /// <exception cref="OrdoNotDoneException">No member answered in time.</exception>
-    IAsyncEnumerable<TopicInfo> ListTopicsAsync(ReadLevel read = ReadLevel.Linearizable, CancellationToken cancellationToken = default);
+    IAsyncEnumerable<TopicInfo> ListTopicsAsync(
+        ReadLevel read = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>The members and who leads, as the member that answers sees it.</summary>
-    /// <remarks>It answers without a leader, too, and while its cluster is being formed, without a <see cref="ClusterInfo.Id"/>.</remarks>
+    /// <remarks>
+    /// It answers without a leader, too, and while its cluster is being formed, without a <see cref="ClusterInfo.Id"/>.
+    /// </remarks>
     /// <exception cref="OrdoNotDoneException">No member answered in time.</exception>
     Task<ClusterInfo> DescribeClusterAsync(CancellationToken cancellationToken = default);
 }
@@ -42,7 +54,13 @@ public interface IOrdoClient : IAsyncDisposable
 /// <param name="Term">The term the leader was elected in.</param>
 /// <param name="AnsweredBy">The member that answered.</param>
 /// <param name="Members">All members by number.</param>
-public sealed record ClusterInfo(Guid? Id, int? Leader, long Term, int AnsweredBy, IReadOnlyList<ClusterMember> Members);
+public sealed record ClusterInfo(
+    Guid? Id,
+    int? Leader,
+    long Term,
+    int AnsweredBy,
+    IReadOnlyList<ClusterMember> Members
+);
 
 /// <summary>One member of a cluster.</summary>
 /// <param name="Id">Its number.</param>

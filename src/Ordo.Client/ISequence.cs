@@ -1,9 +1,12 @@
 namespace Ordo.Client;
 
-/// <summary>A named counter of the cluster: its ids come in one order for all callers, one step apart, without a gap, each once.</summary>
+/// <summary>
+/// A named counter of the cluster: its ids come in one order for all callers, one step apart, without a gap, each once.
+/// </summary>
 /// <remarks>
-/// A call that finds a member gone, or no leader, goes on with another member until the client's time-out. Asking again is safe: within a
-/// client by its session, across processes and restarts by a key. Cancelling ends the wait; what was asked for may be done all the same.
+/// A call that finds a member gone, or no leader, goes on with another member until the client's time-out. Asking again
+/// is safe: within a client by its session, across processes and restarts by a key. Cancelling ends the wait; what was
+/// asked for may be done all the same.
 /// </remarks>
 public interface ISequence
 {
@@ -12,14 +15,20 @@ public interface ISequence
 
     /// <summary>The next id.</summary>
     /// <param name="key">
-    /// 1 to 200 visible ASCII characters that name the business deed this id is for, such as an order's number; null for none. The same key
-    /// gets the same id from any process, for 7 days unless the sequence says otherwise.
+    /// 1 to 200 visible ASCII characters that name the business deed this id is for, such as an order's number; null
+    /// for none. The same key gets the same id from any process, for 7 days unless the sequence says otherwise.
     /// </param>
     /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
     /// <exception cref="OrdoNotDoneException">No id was given.</exception>
-    /// <exception cref="OrdoRefusedException">No id was given, and asking again changes nothing: the sequence is exhausted, …</exception>
-    /// <exception cref="OrdoUnknownException">An id may have been given: the time-out passed after the request had left.</exception>
-    /// <exception cref="OrdoCanceledException">The token was cancelled after the request had left; the exception tells more.</exception>
+    /// <exception cref="OrdoRefusedException">
+    /// No id was given, and asking again changes nothing: the sequence is exhausted, …
+    /// </exception>
+    /// <exception cref="OrdoUnknownException">
+    /// An id may have been given: the time-out passed after the request had left.
+    /// </exception>
+    /// <exception cref="OrdoCanceledException">
+    /// The token was cancelled after the request had left; the exception tells more.
+    /// </exception>
     /// <exception cref="OperationCanceledException">The token was cancelled before: no id was given.</exception>
     ValueTask<long> NextAsync(string? key = null, CancellationToken cancellationToken = default);
 
@@ -29,18 +38,23 @@ public interface ISequence
     /// <inheritdoc cref="NextAsync(string?, CancellationToken)" path="/exception"/>
     ValueTask<IdRange> NextAsync(int count, string? key = null, CancellationToken cancellationToken = default);
 
-    /// <summary>The next numbers of a sequence with a format, for documents of one date: <see cref="IdRange.Texts"/> has them as they are
-    /// printed.</summary>
+    /// <summary>The next numbers of a sequence with a format, for documents of one date: <see cref="IdRange.Texts"/>
+    /// has them as they are printed.</summary>
     /// <param name="date">
-    /// What the documents are dated, 2001 to 2099: its period gives the numbers. It is yours to say, in the time zone of your business.
-    /// <see cref="IdRange.Date"/> is what they must bear.
+    /// What the documents are dated, 2001 to 2099: its period gives the numbers. It is yours to say, in the time zone
+    /// of your business. <see cref="IdRange.Date"/> is what they must bear.
     /// </param>
     /// <param name="key">As for one id; the same key gets the same numbers whatever date it comes with.</param>
     /// <param name="count">How many: 1 to 1000.</param>
-    /// <exception cref="OrdoRefusedException">No number was given: the sequence has no format, the period is closed, a number of the key
-    /// is void, …</exception>
+    /// <exception cref="OrdoRefusedException">No number was given: the sequence has no format, the period is closed, a
+    /// number of the key is void, …</exception>
     /// <inheritdoc cref="NextAsync(string?, CancellationToken)" path="/exception"/>
-    ValueTask<IdRange> NextAsync(DateOnly date, string? key = null, int count = 1, CancellationToken cancellationToken = default);
+    ValueTask<IdRange> NextAsync(
+        DateOnly date,
+        string? key = null,
+        int count = 1,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>Marks a number that never became a document. It is never given again, not to its key either.</summary>
     /// <remarks>A document that was issued is not voided: another one with a number of its own takes it back.</remarks>
@@ -53,8 +67,8 @@ public interface ISequence
 
     /// <summary>Creates the sequence with a format; that it is there already, just as asked for, is no error.</summary>
     /// <exception cref="ArgumentException">The retention of keys is outside its limits.</exception>
-    /// <exception cref="OrdoRefusedException">The format will not do, the sequence exists and differs, or there is no room for
-    /// it.</exception>
+    /// <exception cref="OrdoRefusedException">The format will not do, the sequence exists and differs, or there is no
+    /// room for it.</exception>
     /// <exception cref="OrdoNotDoneException">It was not created.</exception>
     /// <exception cref="OrdoUnknownException">It may have been created; asking again is safe.</exception>
     Task<SequenceInfo> CreateAsync(NumberFormat format, CancellationToken cancellationToken = default);
@@ -62,14 +76,23 @@ public interface ISequence
     /// <summary>Creates the sequence; that it is there already, just as asked for, is no error.</summary>
     /// <param name="start">The first id, at least 0.</param>
     /// <param name="step">The distance from one id to the next: 1 to 1 000 000 000.</param>
-    /// <param name="keyRetention">How long keys are kept: 1 s to 30 days; null is 7 days, or what it is when the sequence is there.</param>
+    /// <param name="keyRetention">
+    /// How long keys are kept: 1 s to 30 days; null is 7 days, or what it is when the sequence is there.
+    /// </param>
     /// <exception cref="ArgumentException">A number is outside its limits.</exception>
     /// <exception cref="OrdoRefusedException">It exists and differs, or there is no room for it.</exception>
     /// <exception cref="OrdoNotDoneException">It was not created.</exception>
     /// <exception cref="OrdoUnknownException">It may have been created; asking again is safe.</exception>
-    Task<SequenceInfo> CreateAsync(long start = 1, long step = 1, TimeSpan? keyRetention = null, CancellationToken cancellationToken = default);
+    Task<SequenceInfo> CreateAsync(
+        long start = 1,
+        long step = 1,
+        TimeSpan? keyRetention = null,
+        CancellationToken cancellationToken = default
+    );
 
-    /// <summary>Changes how long the sequence keeps the keys that come from now on; none expires before one that came earlier.</summary>
+    /// <summary>
+    /// Changes how long the sequence keeps the keys that come from now on; none expires before one that came earlier.
+    /// </summary>
     /// <param name="keyRetention">1 s to 30 days.</param>
     /// <exception cref="ArgumentException">The time is outside its limits.</exception>
     /// <exception cref="OrdoRefusedException">There is no such sequence.</exception>
@@ -79,18 +102,25 @@ public interface ISequence
 
     /// <summary>Its settings and the id given last; null when there is no such sequence.</summary>
     /// <exception cref="OrdoNotDoneException">No member answered in time.</exception>
-    Task<SequenceInfo?> GetAsync(ReadLevel read = ReadLevel.Linearizable, CancellationToken cancellationToken = default);
+    Task<SequenceInfo?> GetAsync(
+        ReadLevel read = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>The ids that a key got; null when the sequence holds no such key, or no longer.</summary>
     /// <param name="key">1 to 200 visible ASCII characters.</param>
     /// <exception cref="ArgumentException">That is no key.</exception>
     /// <exception cref="OrdoRefusedException">A number that the key got is void by now: nobody may use it.</exception>
     /// <exception cref="OrdoNotDoneException">No member answered in time.</exception>
-    Task<IdRange?> GetKeyAsync(string key, ReadLevel read = ReadLevel.Linearizable, CancellationToken cancellationToken = default);
+    Task<IdRange?> GetKeyAsync(
+        string key,
+        ReadLevel read = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>Removes the sequence and its keys.</summary>
-    /// <remarks>Until <see cref="CreateAsync(long, long, TimeSpan?, CancellationToken)"/> starts it anew, asking for ids is refused:
-    /// <see cref="OrdoRefusal.Removed"/>.</remarks>
+    /// <remarks>Until <see cref="CreateAsync(long, long, TimeSpan?, CancellationToken)"/> starts it anew, asking for
+    /// ids is refused: <see cref="OrdoRefusal.Removed"/>.</remarks>
     /// <returns>False when there was none.</returns>
     /// <exception cref="OrdoNotDoneException">It was not removed.</exception>
     /// <exception cref="OrdoUnknownException">It may have been removed.</exception>
@@ -101,7 +131,9 @@ public interface ISequence
 /// <param name="Name">Its name.</param>
 /// <param name="Start">Its first id.</param>
 /// <param name="Step">The distance from one id to the next.</param>
-/// <param name="Last">The id given last; <c>Start - Step</c> when none was. Of a sequence with a format, that of its newest period.</param>
+/// <param name="Last">
+/// The id given last; <c>Start - Step</c> when none was. Of a sequence with a format, that of its newest period.
+/// </param>
 /// <param name="KeyRetention">How long its keys are kept.</param>
 public sealed record SequenceInfo(string Name, long Start, long Step, long Last, TimeSpan KeyRetention);
 

@@ -3,7 +3,9 @@ using System.Globalization;
 
 namespace Ordo.Client;
 
-/// <summary>Ids that were given together: <see cref="First"/>, then one every <see cref="Step"/>, up to <see cref="Last"/>.</summary>
+/// <summary>
+/// Ids that were given together: <see cref="First"/>, then one every <see cref="Step"/>, up to <see cref="Last"/>.
+/// </summary>
 /// <param name="First">The first id.</param>
 /// <param name="Last">The last id; the first, when it is only one.</param>
 /// <param name="Step">The distance from one to the next, at least 1.</param>
@@ -22,8 +24,12 @@ public readonly record struct IdRange(long First, long Last, long Step = 1) : IR
     internal IdRange(long first, long last, string texts, string date)
         : this(first, last) => (_texts, _date) = (texts, date);
 
-    /// <summary>Whether the key had these ids before this call: another one was given them, and may have used them or not.</summary>
-    /// <remarks>The client's own repeats do not count. False is no proof that the key was new: an answer may have been lost.</remarks>
+    /// <summary>
+    /// Whether the key had these ids before this call: another one was given them, and may have used them or not.
+    /// </summary>
+    /// <remarks>
+    /// The client's own repeats do not count. False is no proof that the key was new: an answer may have been lost.
+    /// </remarks>
     public bool Repeated { get; init; }
 
     /// <summary>With a key: when the cluster forgets it. Null without one.</summary>
@@ -54,12 +60,13 @@ public readonly record struct IdRange(long First, long Last, long Step = 1) : IR
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
     /// <summary>The first and the last id, as in <c>7</c>, <c>7-9</c> or <c>10-30 step 10</c>.</summary>
-    public override string ToString() => (First == Last, Step == 1) switch
-    {
-        (true, _) => $"{First}",
-        (_, true) => $"{First}-{Last}",
-        _ => $"{First}-{Last} step {Step}",
-    };
+    public override string ToString() =>
+        (First == Last, Step == 1) switch
+        {
+            (true, _) => $"{First}",
+            (_, true) => $"{First}-{Last}",
+            _ => $"{First}-{Last} step {Step}",
+        };
 
     /// <summary>Goes through the ids of a range.</summary>
     public struct Enumerator : IEnumerator<long>
@@ -81,8 +88,6 @@ public readonly record struct IdRange(long First, long Last, long Step = 1) : IR
         public void Reset() => _at = -1;
 
         /// <inheritdoc/>
-        public readonly void Dispose()
-        {
-        }
+        public readonly void Dispose() { }
     }
 }

@@ -23,15 +23,19 @@ internal static class Limits
     private static readonly TimeSpan ShortestRetention = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LongestRetention = TimeSpan.FromDays(30);
 
-    private static readonly System.Buffers.SearchValues<char> NameCharacters =
-        System.Buffers.SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._:-");
+    private static readonly System.Buffers.SearchValues<char> NameCharacters = System.Buffers.SearchValues.Create(
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._:-"
+    );
 
     public static void CheckName(string name, string of = "sequence")
     {
         ArgumentNullException.ThrowIfNull(name);
         if (name.Length is 0 or > MaxName || name.AsSpan().ContainsAnyExcept(NameCharacters))
         {
-            throw new ArgumentException($"'{Short(name)}' is no name of a {of}; allowed: 1 to {MaxName} characters out of A-Z a-z 0-9 . _ : -", nameof(name));
+            throw new ArgumentException(
+                $"'{Short(name)}' is no name of a {of}; allowed: 1 to {MaxName} characters out of A-Z a-z 0-9 . _ : -",
+                nameof(name)
+            );
         }
     }
 
@@ -39,7 +43,10 @@ internal static class Limits
     {
         if (key is not null && (key.Length is 0 or > MaxKey || key.AsSpan().ContainsAnyExceptInRange('!', '~')))
         {
-            throw new ArgumentException($"'{Short(key)}' is no key; allowed: 1 to {MaxKey} visible ASCII characters, no space.", nameof(key));
+            throw new ArgumentException(
+                $"'{Short(key)}' is no key; allowed: 1 to {MaxKey} visible ASCII characters, no space.",
+                nameof(key)
+            );
         }
     }
 
@@ -55,12 +62,18 @@ internal static class Limits
     {
         if (date < FirstDate || date > LastDate)
         {
-            throw new ArgumentOutOfRangeException(nameof(date), $"The date is {date:O}; allowed: {FirstDate:O} to {LastDate:O}.");
+            throw new ArgumentOutOfRangeException(
+                nameof(date),
+                $"The date is {date:O}; allowed: {FirstDate:O} to {LastDate:O}."
+            );
         }
 
         if (count is < 1 or > MaxNumbers)
         {
-            throw new ArgumentOutOfRangeException(nameof(count), $"The count is {count}; allowed: 1 to {MaxNumbers} where each number has a text.");
+            throw new ArgumentOutOfRangeException(
+                nameof(count),
+                $"The count is {count}; allowed: 1 to {MaxNumbers} where each number has a text."
+            );
         }
     }
 
@@ -68,7 +81,10 @@ internal static class Limits
     {
         if (start < 0)
         {
-            throw new ArgumentOutOfRangeException(nameof(start), $"The start is {start}; allowed: 0 to {long.MaxValue}.");
+            throw new ArgumentOutOfRangeException(
+                nameof(start),
+                $"The start is {start}; allowed: 0 to {long.MaxValue}."
+            );
         }
 
         if (step is < 1 or > MaxStep)
@@ -84,7 +100,9 @@ internal static class Limits
         if (keyRetention < ShortestRetention || keyRetention > LongestRetention)
         {
             throw new ArgumentOutOfRangeException(
-                nameof(keyRetention), $"The retention of keys is {keyRetention}; allowed: {ShortestRetention} to {LongestRetention}.");
+                nameof(keyRetention),
+                $"The retention of keys is {keyRetention}; allowed: {ShortestRetention} to {LongestRetention}."
+            );
         }
     }
 
@@ -92,12 +110,18 @@ internal static class Limits
     {
         if (type is null or { Length: > MaxType } || type.AsSpan().ContainsAnyExceptInRange(' ', '~'))
         {
-            throw new ArgumentException($"'{Short(type ?? "")}' is no type; allowed: at most {MaxType} visible ASCII characters.", nameof(type));
+            throw new ArgumentException(
+                $"'{Short(type ?? "")}' is no type; allowed: at most {MaxType} visible ASCII characters.",
+                nameof(type)
+            );
         }
 
         if (data.Length > MaxMessageBytes)
         {
-            throw new ArgumentException($"The message has {data.Length} bytes; allowed: {MaxMessageBytes}.", nameof(data));
+            throw new ArgumentException(
+                $"The message has {data.Length} bytes; allowed: {MaxMessageBytes}.",
+                nameof(data)
+            );
         }
     }
 
@@ -106,7 +130,10 @@ internal static class Limits
         ArgumentNullException.ThrowIfNull(messages);
         if (messages.Count is < 1 or > MaxMessages)
         {
-            throw new ArgumentException($"There are {messages.Count} messages; allowed: 1 to {MaxMessages} at once.", nameof(messages));
+            throw new ArgumentException(
+                $"There are {messages.Count} messages; allowed: 1 to {MaxMessages} at once.",
+                nameof(messages)
+            );
         }
 
         var bytes = 0L;
@@ -118,7 +145,10 @@ internal static class Limits
 
         if (bytes > MaxMessageBytes)
         {
-            throw new ArgumentException($"The messages have {bytes} bytes; allowed: {MaxMessageBytes} together.", nameof(messages));
+            throw new ArgumentException(
+                $"The messages have {bytes} bytes; allowed: {MaxMessageBytes} together.",
+                nameof(messages)
+            );
         }
     }
 
@@ -126,7 +156,10 @@ internal static class Limits
     {
         if (offset < least)
         {
-            throw new ArgumentOutOfRangeException(nameof(offset), $"The offset is {offset}; allowed: {least} to {long.MaxValue}.");
+            throw new ArgumentOutOfRangeException(
+                nameof(offset),
+                $"The offset is {offset}; allowed: {least} to {long.MaxValue}."
+            );
         }
     }
 
@@ -134,7 +167,10 @@ internal static class Limits
     {
         if (state.Length > MaxStateBytes)
         {
-            throw new ArgumentException($"The state has {state.Length} bytes; allowed: {MaxStateBytes}.", nameof(state));
+            throw new ArgumentException(
+                $"The state has {state.Length} bytes; allowed: {MaxStateBytes}.",
+                nameof(state)
+            );
         }
     }
 

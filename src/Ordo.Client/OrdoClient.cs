@@ -10,8 +10,8 @@ namespace Ordo.Client;
 
 /// <summary>The client of a cluster over gRPC.</summary>
 /// <remarks>
-/// It connects with the first call, to one member, finds the others by itself, and goes on with another one when that fails; what was under
-/// way then is asked again within its session, so that it is done once.
+/// It connects with the first call, to one member, finds the others by itself, and goes on with another one when that
+/// fails; what was under way then is asked again within its session, so that it is done once.
 /// </remarks>
 public sealed class OrdoClient : IOrdoClient, IDisposable
 {
@@ -21,18 +21,22 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
     private int _disposed;
 
     /// <summary>Makes a client; nothing is sent before its first call.</summary>
-    /// <param name="options">Where the cluster is, and how long to try; null for what <c>ordo up</c> starts on this machine.</param>
+    /// <param name="options">
+    /// Where the cluster is, and how long to try; null for what <c>ordo up</c> starts on this machine.
+    /// </param>
     /// <param name="loggers">Where it tells of connections made and lost; null for nowhere.</param>
     /// <exception cref="ArgumentException">An option is outside its limits.</exception>
     public OrdoClient(OrdoClientOptions? options = null, ILoggerFactory? loggers = null)
-        : this(ClientSettings.Of(options ?? new OrdoClientOptions(), TimeProvider.System, Random.Shared), loggers)
-    {
-    }
+        : this(ClientSettings.Of(options ?? new OrdoClientOptions(), TimeProvider.System, Random.Shared), loggers) { }
 
     internal OrdoClient(ClientSettings settings, ILoggerFactory? loggers = null)
     {
         _settings = settings;
-        Links = new MemberLinks(settings, (ILogger?)loggers?.CreateLogger<OrdoClient>() ?? NullLogger.Instance, _closing.Token);
+        Links = new MemberLinks(
+            settings,
+            (ILogger?)loggers?.CreateLogger<OrdoClient>() ?? NullLogger.Instance,
+            _closing.Token
+        );
         Lanes = new LaneSet(Links, settings, _closing.Token);
         Calls = new Calls(Links, settings, _closing.Token);
         Writes = new SessionWrites(Calls);
@@ -52,21 +56,28 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<SequenceInfo> ListSequencesAsync(
-        ReadLevel read = ReadLevel.Linearizable, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        ReadLevel read = ReadLevel.Linearizable,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         var request = new ListRequest { Level = (Protocol.V1.ReadLevel)read };
         ListReply page;
         do
         {
-            page = await Calls.ReadAsync(static (member, request, options) => member.Sequences.ListAsync(request, options), request, cancellationToken).ConfigureAwait(false);
+            page = await Calls
+                .ReadAsync(
+                    static (member, request, options) => member.Sequences.ListAsync(request, options),
+                    request,
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
             foreach (var sequence in page.Sequences)
             {
                 yield return Answers.InfoOf(sequence);
             }
 
             request.After = page.Sequences.LastOrDefault()?.Name ?? "";
-        }
-        while (page.Sequences.Count == Limits.ListPage);
+        } while (page.Sequences.Count == Limits.ListPage);
     }
 
     /// <inheritdoc/>
@@ -78,29 +89,40 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<TopicInfo> ListTopicsAsync(
-        ReadLevel read = ReadLevel.Linearizable, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        ReadLevel read = ReadLevel.Linearizable,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         var request = new ListRequest { Level = (Protocol.V1.ReadLevel)read };
         ListTopicsReply page;
         do
         {
-            page = await Calls.ReadAsync(static (member, request, options) => member.Topics.ListAsync(request, options), request, cancellationToken).ConfigureAwait(false);
+            page = await Calls
+                .ReadAsync(
+                    static (member, request, options) => member.Topics.ListAsync(request, options),
+                    request,
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
             foreach (var topic in page.Topics)
             {
                 yield return Answers.InfoOf(topic);
             }
 
             request.After = page.Topics.LastOrDefault()?.Name ?? "";
-        }
-        while (page.Topics.Count == Limits.ListPage);
+        } while (page.Topics.Count == Limits.ListPage);
     }
 
     /// <inheritdoc/>
     public async Task<ClusterInfo> DescribeClusterAsync(CancellationToken cancellationToken = default) =>
-        Answers.ClusterOf(await Calls.ReadAsync(Calls.Describe, new DescribeRequest(), cancellationToken).ConfigureAwait(false));
+        Answers.ClusterOf(
+            await Calls.ReadAsync(Calls.Describe, new DescribeRequest(), cancellationToken).ConfigureAwait(false)
+        );
 
     /// <summary>Closes the connection and ends the client's sessions.</summary>
-    /// <remarks>Calls under way end as not done or unknown, later ones with an <see cref="ObjectDisposedException"/>.</remarks>
+    /// <remarks>
+    /// Calls under way end as not done or unknown, later ones with an <see cref="ObjectDisposedException"/>.
+    /// </remarks>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _disposed, 1) != 0)
@@ -115,7 +137,9 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
         _closing.Dispose();
     }
 
-    /// <summary>Closes the connection at once; calls end as in <see cref="DisposeAsync"/>, which is better where it is possible.</summary>
+    /// <summary>
+    /// Closes the connection at once; calls end as in <see cref="DisposeAsync"/>, which is better where it is possible.
+    /// </summary>
     /// <remarks>The client's sessions are left to end by themselves after a day.</remarks>
     public void Dispose()
     {
@@ -134,11 +158,25 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
     internal PendingNext Next(RemoteSequence sequence, int count, string? key, CancellationToken cancellation) =>
         Ask(sequence.Name, sequence.MustExist, count, messages: null, key, cancellation);
 
-    /// <summary>Puts messages on their way, or documents that want numbers, in the place of a request for ids.</summary>
-    internal PendingNext Publish(string topic, bool mustExist, IMessage messages, string? key, CancellationToken cancellation) =>
-        Ask(topic, mustExist, count: 1, messages, key, cancellation);
+    /// <summary>
+    /// Puts messages on their way, or documents that want numbers, in the place of a request for ids.
+    /// </summary>
+    internal PendingNext Publish(
+        string topic,
+        bool mustExist,
+        IMessage messages,
+        string? key,
+        CancellationToken cancellation
+    ) => Ask(topic, mustExist, count: 1, messages, key, cancellation);
 
-    private PendingNext Ask(string name, bool mustExist, int count, IMessage? messages, string? key, CancellationToken cancellation)
+    private PendingNext Ask(
+        string name,
+        bool mustExist,
+        int count,
+        IMessage? messages,
+        string? key,
+        CancellationToken cancellation
+    )
     {
         var request = _pool.Rent();
         var now = _settings.Clock.GetTimestamp();
@@ -149,7 +187,12 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
         }
         else if (cancellation.IsCancellationRequested)
         {
-            request.Fail(new OperationCanceledException("The token was cancelled before the request had left: nothing was done.", cancellation));
+            request.Fail(
+                new OperationCanceledException(
+                    "The token was cancelled before the request had left: nothing was done.",
+                    cancellation
+                )
+            );
         }
         else
         {

@@ -3,7 +3,9 @@ using System.Diagnostics.Metrics;
 
 namespace Ordo.Client;
 
-/// <summary>What the library tells of itself: the meter and the activity source, both named <c>Ordo.Client</c>.</summary>
+/// <summary>
+/// What the library tells of itself: the meter and the activity source, both named <c>Ordo.Client</c>.
+/// </summary>
 public static class OrdoClientTelemetry
 {
     /// <summary>The name of the meter and of the activity source.</summary>
@@ -11,17 +13,41 @@ public static class OrdoClientTelemetry
 
     private static readonly ActivitySource Source = new(Name);
     private static readonly Meter Meter = new(Name);
-    private static readonly Counter<long> IdCount = Meter.CreateCounter<long>("ordo.client.ids", "{id}", "Ids that callers got.");
-    private static readonly Counter<long> FailureCount = Meter.CreateCounter<long>("ordo.client.failures", "{call}", "Calls that ended otherwise; the tag outcome says how.");
-    private static readonly Counter<long> RepeatCount = Meter.CreateCounter<long>("ordo.client.repeats", "{request}", "Requests of all kinds that were sent once more.");
-    private static readonly Counter<long> ConnectionCount = Meter.CreateCounter<long>("ordo.client.connections", "{connection}", "Connections made to a member.");
-    private static readonly Counter<long> AbandonedCount =
-        Meter.CreateCounter<long>("ordo.client.abandoned_ids", "{id}", "Ids that were given after their caller had cancelled.");
+    private static readonly Counter<long> IdCount = Meter.CreateCounter<long>(
+        "ordo.client.ids",
+        "{id}",
+        "Ids that callers got."
+    );
+    private static readonly Counter<long> FailureCount = Meter.CreateCounter<long>(
+        "ordo.client.failures",
+        "{call}",
+        "Calls that ended otherwise; the tag outcome says how."
+    );
+    private static readonly Counter<long> RepeatCount = Meter.CreateCounter<long>(
+        "ordo.client.repeats",
+        "{request}",
+        "Requests of all kinds that were sent once more."
+    );
+    private static readonly Counter<long> ConnectionCount = Meter.CreateCounter<long>(
+        "ordo.client.connections",
+        "{connection}",
+        "Connections made to a member."
+    );
+    private static readonly Counter<long> AbandonedCount = Meter.CreateCounter<long>(
+        "ordo.client.abandoned_ids",
+        "{id}",
+        "Ids that were given after their caller had cancelled."
+    );
 
-    private static readonly Histogram<double> Duration = Meter.CreateHistogram<double>("ordo.client.next.duration", "s", "How long callers waited for ids.");
+    private static readonly Histogram<double> Duration = Meter.CreateHistogram<double>(
+        "ordo.client.next.duration",
+        "s",
+        "How long callers waited for ids."
+    );
 
     /// <summary>Whether anybody looks: otherwise calls are not measured at all.</summary>
-    internal static bool IsObserved => Duration.Enabled || IdCount.Enabled || FailureCount.Enabled || Source.HasListeners();
+    internal static bool IsObserved =>
+        Duration.Enabled || IdCount.Enabled || FailureCount.Enabled || Source.HasListeners();
 
     internal static async ValueTask<IdRange> ObserveAsync(string sequence, int count, Func<ValueTask<IdRange>> ask)
     {
@@ -56,7 +82,8 @@ public static class OrdoClientTelemetry
         }
     }
 
-    internal static void Connected(string member) => Tell(ConnectionCount, 1, new KeyValuePair<string, object?>("member", member));
+    internal static void Connected(string member) =>
+        Tell(ConnectionCount, 1, new KeyValuePair<string, object?>("member", member));
 
     internal static void Abandoned(int ids) => Tell(AbandonedCount, ids);
 
@@ -68,17 +95,18 @@ public static class OrdoClientTelemetry
         }
     }
 
-    // Listeners are the program's, and may throw. The loops that count here serve all callers and must not end by that: as a task that
-    // nobody waits for, a listener's exception goes to TaskScheduler.UnobservedTaskException.
+    // Listeners are the program's, and may throw. The loops that count here serve all callers and must not end by that:
+    // as a task that nobody waits for, a listener's exception goes to TaskScheduler.UnobservedTaskException.
     private static void TellApart(Counter<long> counter, long count, KeyValuePair<string, object?>[] tags) =>
         new Task(() => counter.Add(count, tags)).RunSynchronously(TaskScheduler.Default);
 
-    private static string OutcomeOf(Exception failure) => failure switch
-    {
-        OrdoRefusedException => "refused",
-        OrdoNotDoneException => "not-done",
-        OrdoUnknownException => "unknown",
-        OperationCanceledException => "cancelled",
-        _ => "failed",
-    };
+    private static string OutcomeOf(Exception failure) =>
+        failure switch
+        {
+            OrdoRefusedException => "refused",
+            OrdoNotDoneException => "not-done",
+            OrdoUnknownException => "unknown",
+            OperationCanceledException => "cancelled",
+            _ => "failed",
+        };
 }

@@ -1,12 +1,16 @@
 namespace Ordo.Client;
 
 /// <summary>A call that did not get what it asked for.</summary>
-/// <remarks>With <see cref="OrdoNotDoneException"/> nothing happened; with <see cref="OrdoUnknownException"/> it may have.</remarks>
+/// <remarks>
+/// With <see cref="OrdoNotDoneException"/> nothing happened; with <see cref="OrdoUnknownException"/> it may have.
+/// </remarks>
 /// <param name="message">A sentence that says what to do.</param>
-public abstract class OrdoException(string message, Exception? innerException = null) : Exception(message, innerException);
+public abstract class OrdoException(string message, Exception? innerException = null)
+    : Exception(message, innerException);
 
 /// <summary>Nothing happened, and nothing of the call will take effect later: asking again is safe.</summary>
-public class OrdoNotDoneException(string message, Exception? innerException = null) : OrdoException(message, innerException);
+public class OrdoNotDoneException(string message, Exception? innerException = null)
+    : OrdoException(message, innerException);
 
 /// <summary>Nothing happened, and the same call is refused again until something else changes.</summary>
 public sealed class OrdoRefusedException(OrdoRefusal refusal, string message, Exception? innerException = null)
@@ -55,7 +59,9 @@ public enum OrdoRefusal
     /// <summary>The cluster does not know who asks, or he has no right to do this.</summary>
     NotAllowed = 11,
 
-    /// <summary>The cluster was restored from a backup, and nobody has said yet from where on the sequence goes on.</summary>
+    /// <summary>
+    /// The cluster was restored from a backup, and nobody has said yet from where on the sequence goes on.
+    /// </summary>
     Restored = 12,
 
     /// <summary>The number is void, or one that the key got before is.</summary>
@@ -72,8 +78,12 @@ public enum OrdoRefusal
 /// <param name="checkpoint">See <see cref="Checkpoint"/>.</param>
 /// <param name="next">See <see cref="Next"/>.</param>
 /// <param name="message">A sentence that says what to do.</param>
-public sealed class OrdoHistoryGoneException(long checkpoint, TopicPlace next, string message, Exception? innerException = null)
-    : OrdoNotDoneException(message, innerException)
+public sealed class OrdoHistoryGoneException(
+    long checkpoint,
+    TopicPlace next,
+    string message,
+    Exception? innerException = null
+) : OrdoNotDoneException(message, innerException)
 {
     /// <summary>The offset of the newest checkpoint, to go on from its state; 0 when there is none.</summary>
     public long Checkpoint { get; } = checkpoint;
@@ -83,15 +93,25 @@ public sealed class OrdoHistoryGoneException(long checkpoint, TopicPlace next, s
 }
 
 /// <summary>The time-out passed after the request had left: it may have taken effect, and it may still.</summary>
-/// <remarks>Asking again with the same key settles it. Without a key nobody knows the id that may have been given.</remarks>
-public sealed class OrdoUnknownException(string message, Exception? innerException = null) : OrdoException(message, innerException);
+/// <remarks>
+/// Asking again with the same key settles it. Without a key nobody knows the id that may have been given.
+/// </remarks>
+public sealed class OrdoUnknownException(string message, Exception? innerException = null)
+    : OrdoException(message, innerException);
 
 /// <summary>The caller's token was cancelled after its request had left, so that it may be done all the same.</summary>
-/// <remarks>Until the time-out the client waits in the caller's place: <see cref="Outcome"/> has the ids or offsets.</remarks>
-public sealed class OrdoCanceledException(Task<IdRange> outcome, CancellationToken cancellationToken) : OperationCanceledException(
-    "The wait was cancelled after the request had left; what becomes of it is told by Outcome.", cancellationToken)
+/// <remarks>
+/// Until the time-out the client waits in the caller's place: <see cref="Outcome"/> has the ids or offsets.
+/// </remarks>
+public sealed class OrdoCanceledException(Task<IdRange> outcome, CancellationToken cancellationToken)
+    : OperationCanceledException(
+        "The wait was cancelled after the request had left; what becomes of it is told by Outcome.",
+        cancellationToken
+    )
 {
     /// <summary>Completes with the ids that were given and that nobody has; nobody need look at it.</summary>
-    /// <remarks>Fails with <see cref="OrdoNotDoneException"/> when none were given, or with <see cref="OrdoUnknownException"/>.</remarks>
+    /// <remarks>
+    /// Fails with <see cref="OrdoNotDoneException"/> when none were given, or with <see cref="OrdoUnknownException"/>.
+    /// </remarks>
     public Task<IdRange> Outcome { get; } = outcome;
 }

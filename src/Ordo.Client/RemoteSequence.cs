@@ -29,19 +29,43 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
     {
         Limits.CheckCount(count);
         Limits.CheckKey(key);
-        return OrdoClientTelemetry.IsObserved ? ObservedAsync(count, key, cancellationToken) : AskAsync(count, key, cancellationToken);
+        return OrdoClientTelemetry.IsObserved
+            ? ObservedAsync(count, key, cancellationToken)
+            : AskAsync(count, key, cancellationToken);
     }
 
-    public async Task<SequenceInfo> CreateAsync(long start = 1, long step = 1, TimeSpan? keyRetention = null, CancellationToken cancellationToken = default)
+    public async Task<SequenceInfo> CreateAsync(
+        long start = 1,
+        long step = 1,
+        TimeSpan? keyRetention = null,
+        CancellationToken cancellationToken = default
+    )
     {
         Limits.CheckCreate(start, step, keyRetention);
-        var request = new CreateRequest { Name = Name, Start = start, Step = step, KeyRetentionMs = (long)(keyRetention?.TotalMilliseconds ?? 0) };
-        var reply = await client.Writes.DoAsync(
-            static (member, request, options) => member.Sequences.CreateAsync(request, options), request, static (request, session) => request.Session = session, cancellationToken).ConfigureAwait(false);
+        var request = new CreateRequest
+        {
+            Name = Name,
+            Start = start,
+            Step = step,
+            KeyRetentionMs = (long)(keyRetention?.TotalMilliseconds ?? 0),
+        };
+        var reply = await client
+            .Writes.DoAsync(
+                static (member, request, options) => member.Sequences.CreateAsync(request, options),
+                request,
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
         return Answers.InfoOf(reply);
     }
 
-    public ValueTask<IdRange> NextAsync(DateOnly date, string? key = null, int count = 1, CancellationToken cancellationToken = default)
+    public ValueTask<IdRange> NextAsync(
+        DateOnly date,
+        string? key = null,
+        int count = 1,
+        CancellationToken cancellationToken = default
+    )
     {
         Limits.CheckIssue(date, count);
         Limits.CheckKey(key);
@@ -63,9 +87,19 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
     {
         ArgumentNullException.ThrowIfNull(number);
         ArgumentNullException.ThrowIfNull(reason);
-        await client.Writes.DoAsync(
-            static (member, request, options) => member.Registers.VoidAsync(request, options), new VoidRequest { Name = Name, Number = number, Reason = reason },
-            static (request, session) => request.Session = session, cancellationToken).ConfigureAwait(false);
+        await client
+            .Writes.DoAsync(
+                static (member, request, options) => member.Registers.VoidAsync(request, options),
+                new VoidRequest
+                {
+                    Name = Name,
+                    Number = number,
+                    Reason = reason,
+                },
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
     }
 
     public async Task<SequenceInfo> CreateAsync(NumberFormat format, CancellationToken cancellationToken = default)
@@ -83,32 +117,70 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
             KeyRetentionMs = (long)(format.KeyRetention?.TotalMilliseconds ?? 0),
             Starts = { format.Starts.ToDictionary() },
         };
-        var reply = await client.Writes.DoAsync(
-            static (member, request, options) => member.Registers.CreateAsync(request, options), request, static (request, session) => request.Session = session, cancellationToken).ConfigureAwait(false);
+        var reply = await client
+            .Writes.DoAsync(
+                static (member, request, options) => member.Registers.CreateAsync(request, options),
+                request,
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
         return Answers.InfoOf(reply);
     }
 
-    public async Task<SequenceInfo> SetKeyRetentionAsync(TimeSpan keyRetention, CancellationToken cancellationToken = default)
+    public async Task<SequenceInfo> SetKeyRetentionAsync(
+        TimeSpan keyRetention,
+        CancellationToken cancellationToken = default
+    )
     {
         Limits.CheckRetention(keyRetention);
         var request = new SetKeyRetentionRequest { Name = Name, KeyRetentionMs = (long)keyRetention.TotalMilliseconds };
-        var reply = await client.Writes.DoAsync(
-            static (member, request, options) => member.Sequences.SetKeyRetentionAsync(request, options), request, static (request, session) => request.Session = session, cancellationToken).ConfigureAwait(false);
+        var reply = await client
+            .Writes.DoAsync(
+                static (member, request, options) => member.Sequences.SetKeyRetentionAsync(request, options),
+                request,
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
         return Answers.InfoOf(reply);
     }
 
-    public async Task<SequenceInfo?> GetAsync(ReadLevel read = ReadLevel.Linearizable, CancellationToken cancellationToken = default)
+    public async Task<SequenceInfo?> GetAsync(
+        ReadLevel read = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    )
     {
-        var reply = await client.Calls.FindAsync(static (member, request, options) => member.Sequences.GetAsync(request, options), new GetRequest { Name = Name, Level = (Protocol.V1.ReadLevel)read }, cancellationToken).ConfigureAwait(false);
+        var reply = await client
+            .Calls.FindAsync(
+                static (member, request, options) => member.Sequences.GetAsync(request, options),
+                new GetRequest { Name = Name, Level = (Protocol.V1.ReadLevel)read },
+                cancellationToken
+            )
+            .ConfigureAwait(false);
         return reply is null ? null : Answers.InfoOf(reply);
     }
 
-    public async Task<IdRange?> GetKeyAsync(string key, ReadLevel read = ReadLevel.Linearizable, CancellationToken cancellationToken = default)
+    public async Task<IdRange?> GetKeyAsync(
+        string key,
+        ReadLevel read = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(key);
         Limits.CheckKey(key);
-        var reply = await client.Calls.FindAsync(
-            static (member, request, options) => member.Sequences.GetKeyAsync(request, options), new GetKeyRequest { Name = Name, Key = key, Level = (Protocol.V1.ReadLevel)read }, cancellationToken).ConfigureAwait(false);
+        var reply = await client
+            .Calls.FindAsync(
+                static (member, request, options) => member.Sequences.GetKeyAsync(request, options),
+                new GetKeyRequest
+                {
+                    Name = Name,
+                    Key = key,
+                    Level = (Protocol.V1.ReadLevel)read,
+                },
+                cancellationToken
+            )
+            .ConfigureAwait(false);
         return reply is null ? null : Answers.IdsOf(reply);
     }
 
@@ -116,8 +188,14 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
     {
         try
         {
-            await client.Writes.DoAsync(
-                static (member, request, options) => member.Sequences.RemoveAsync(request, options), new RemoveRequest { Name = Name }, static (request, session) => request.Session = session, cancellationToken).ConfigureAwait(false);
+            await client
+                .Writes.DoAsync(
+                    static (member, request, options) => member.Sequences.RemoveAsync(request, options),
+                    new RemoveRequest { Name = Name },
+                    static (request, session) => request.Session = session,
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
             return true;
         }
         catch (OrdoRefusedException refused) when (refused.Refusal == OrdoRefusal.UnknownSequence)

@@ -19,7 +19,9 @@ public sealed record ChildEnd(int ExitCode, string? LastError)
     public override string ToString() => Signal is { } signal ? $"killed by signal {signal}" : $"exit code {ExitCode}";
 }
 
-/// <summary>This program once more, in a process of its own, which ends when this one does (<see cref="ParentPipe"/>).</summary>
+/// <summary>
+/// This program once more, in a process of its own, which ends when this one does (<see cref="ParentPipe"/>).
+/// </summary>
 public sealed class ChildProcess : IDisposable
 {
     /// <summary>How long it may take to end; one that the system has stopped never would.</summary>
@@ -63,17 +65,26 @@ public sealed class ChildProcess : IDisposable
         get
         {
             var program = Environment.ProcessPath!;
-            return Path.GetFileNameWithoutExtension(program) == "dotnet" ? [program, Path.Combine(AppContext.BaseDirectory, "ordo.dll")] : [program];
+            return Path.GetFileNameWithoutExtension(program) == "dotnet"
+                ? [program, Path.Combine(AppContext.BaseDirectory, "ordo.dll")]
+                : [program];
         }
     }
 
     /// <summary>Starts this program once more.</summary>
-    /// <param name="words">The verb and what follows it; the verb must take <see cref="ParentPipe.CreateOption"/>.</param>
+    /// <param name="words">
+    /// The verb and what follows it; the verb must take <see cref="ParentPipe.CreateOption"/>.
+    /// </param>
     /// <param name="print">Gets the lines of its output, one by one.</param>
     /// <param name="isQuiet">Whether its standard error is not shown; the last line is kept.</param>
     /// <param name="prepare">Changes its environment.</param>
     /// <exception cref="CommandException">The system starts no process.</exception>
-    public static ChildProcess Start(IReadOnlyList<string> words, Action<string>? print = null, bool isQuiet = false, Action<IDictionary<string, string?>>? prepare = null)
+    public static ChildProcess Start(
+        IReadOnlyList<string> words,
+        Action<string>? print = null,
+        bool isQuiet = false,
+        Action<IDictionary<string, string?>>? prepare = null
+    )
     {
         var program = Program;
         var start = new ProcessStartInfo(program[0], [.. program.Skip(1), .. words, ParentPipe.Word])
@@ -86,11 +97,18 @@ public sealed class ChildProcess : IDisposable
         prepare?.Invoke(start.Environment);
         try
         {
-            return new ChildProcess(Process.Start(start) ?? throw new UnreachableException("A new process was asked for."), words, print, isQuiet);
+            return new ChildProcess(
+                Process.Start(start) ?? throw new UnreachableException("A new process was asked for."),
+                words,
+                print,
+                isQuiet
+            );
         }
         catch (Win32Exception failure)
         {
-            throw new CommandException($"the system starts no process for '{string.Join(' ', words)}': {failure.Message}.");
+            throw new CommandException(
+                $"the system starts no process for '{string.Join(' ', words)}': {failure.Message}."
+            );
         }
     }
 
@@ -98,10 +116,17 @@ public sealed class ChildProcess : IDisposable
     public static string LineOf(IEnumerable<string> words) => Line([ProgramName.Typed, .. words]);
 
     /// <summary>Words as they are typed in a shell.</summary>
-    public static string Line(IEnumerable<string> words) => string.Join(' ', words.Select(word =>
-        word.All(letter => char.IsAsciiLetterOrDigit(letter) || "-_./:=+,".Contains(letter, StringComparison.Ordinal))
-            ? word
-            : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'"));
+    public static string Line(IEnumerable<string> words) =>
+        string.Join(
+            ' ',
+            words.Select(word =>
+                word.All(letter =>
+                    char.IsAsciiLetterOrDigit(letter) || "-_./:=+,".Contains(letter, StringComparison.Ordinal)
+                )
+                    ? word
+                    : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'"
+            )
+        );
 
     /// <summary>Lets it clear away, and ends it.</summary>
     public async Task StopAsync()

@@ -17,8 +17,9 @@ public static class ChildRuntime
             return;
         }
 
-        // They share the cores. A pool thread of each for every core would have their short pieces of work wake each other's
-        // threads instead of following each other. Work that blocks still gets further threads. Both are read as hexadecimal numbers.
+        // They share the cores. A pool thread of each for every core would have their short pieces of work wake each
+        // other's threads instead of following each other. Work that blocks still gets further threads. Both are read
+        // as hexadecimal numbers.
         environment[MinThreads] = $"{Math.Max(1, Environment.ProcessorCount / processes):X}";
         environment[NoTrials] = "1";
     }

@@ -2,7 +2,9 @@ using System.CommandLine;
 
 namespace Ordo.Hosting;
 
-/// <summary>Ties a child to its parent: the parent, or the system when it is gone, closes the child's standard input to end it.</summary>
+/// <summary>
+/// Ties a child to its parent: the parent, or the system when it is gone, closes the child's standard input to end it.
+/// </summary>
 /// <remarks>A parent-death signal would depend on the thread that started the child.</remarks>
 public static class ParentPipe
 {
@@ -31,9 +33,7 @@ public static class ParentPipe
     {
         using var input = Console.OpenStandardInput();
         Span<byte> ignored = stackalloc byte[64];
-        while (input.Read(ignored) > 0)
-        {
-        }
+        while (input.Read(ignored) > 0) { }
 
         ended.Cancel();
     }

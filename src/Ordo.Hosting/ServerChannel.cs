@@ -10,11 +10,23 @@ public static class ServerChannel
     /// <summary>Prepares it; a connection is made with the first call, and again after it broke.</summary>
     /// <param name="connections">How they are made; null for without a proxy.</param>
     /// <param name="maxReceiveBytes">The longest message it takes.</param>
-    public static GrpcChannel To(Uri server, SocketsHttpHandler? connections = null, int maxReceiveBytes = StandardMaxBytes) => GrpcChannel.ForAddress(server, new GrpcChannelOptions
-    {
-        // With the handler alone the channel would refuse calls for up to two minutes after connections that failed.
-        HttpClient = new HttpClient(connections ?? new SocketsHttpHandler { UseProxy = false }) { Timeout = Timeout.InfiniteTimeSpan },
-        DisposeHttpClient = true,
-        MaxReceiveMessageSize = maxReceiveBytes,
-    });
+    public static GrpcChannel To(
+        Uri server,
+        SocketsHttpHandler? connections = null,
+        int maxReceiveBytes = StandardMaxBytes
+    ) =>
+        GrpcChannel.ForAddress(
+            server,
+            new GrpcChannelOptions
+            {
+                // With the handler alone the channel would refuse calls for up to two minutes after connections that
+                // failed.
+                HttpClient = new HttpClient(connections ?? new SocketsHttpHandler { UseProxy = false })
+                {
+                    Timeout = Timeout.InfiniteTimeSpan,
+                },
+                DisposeHttpClient = true,
+                MaxReceiveMessageSize = maxReceiveBytes,
+            }
+        );
 }

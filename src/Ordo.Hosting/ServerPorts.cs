@@ -15,18 +15,25 @@ namespace Ordo.Hosting;
 /// <summary>A port cannot be listened on. The message is one line and says what to do.</summary>
 public sealed class PortException(string message) : CommandException(message);
 
-/// <summary>The ports of a program, all on Kestrel: bare TCP, HTTP/1.1 for pages, and gRPC with server reflection.</summary>
-/// <remarks>They count connections and hold back whoever does not read; what a handler throws unforeseen is on standard error.</remarks>
+/// <summary>
+/// The ports of a program, all on Kestrel: bare TCP, HTTP/1.1 for pages, and gRPC with server reflection.
+/// </summary>
+/// <remarks>
+/// They count connections and hold back whoever does not read; what a handler throws unforeseen is on standard error.
+/// </remarks>
 public sealed class ServerPorts : IAsyncDisposable
 {
-    // Below the range from which the operating system takes the ports of clients, and above those of well-known services.
+    // Below the range from which the operating system takes the ports of clients, and above those of well-known
+    // services.
     private const int LowestFree = 10_000;
     private const int HighestFree = 32_000;
     private const int MaxTries = 200;
 
     private const int MaxStreamsPerConnection = 1000; // A client waits with one more.
 
-    /// <summary>A connection of gRPC on which nothing arrives is pinged after this long, and closed when no answer comes.</summary>
+    /// <summary>
+    /// A connection of gRPC on which nothing arrives is pinged after this long, and closed when no answer comes.
+    /// </summary>
     private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(20);
@@ -40,14 +47,25 @@ public sealed class ServerPorts : IAsyncDisposable
 
     /// <summary>Prepares ports; nothing listens before <see cref="StartAsync"/>.</summary>
     /// <param name="maxConnections">Open connections at most; one more is closed at once. Each costs some KB.</param>
-    /// <param name="closeTimeout">How long calls that are under way get to end by themselves when the ports close. Default 1 s.</param>
+    /// <param name="closeTimeout">
+    /// How long calls that are under way get to end by themselves when the ports close. Default 1 s.
+    /// </param>
     public ServerPorts(int maxConnections = 10_000, TimeSpan? closeTimeout = null)
     {
         _closeTimeout = closeTimeout ?? TimeSpan.FromSeconds(1);
         _builder.Services.AddSingleton<IHostLifetime, NoLifetime>().AddRoutingCore();
-        _builder.Logging.AddSimpleConsole(console => console.SingleLine = true).SetMinimumLevel(LogLevel.Error).AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
-        _builder.Services.Configure<ConsoleLoggerOptions>(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
-        _builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => (kestrel.AddServerHeader, kestrel.Limits.MaxConcurrentConnections) = (false, maxConnections));
+        _builder
+            .Logging.AddSimpleConsole(console => console.SingleLine = true)
+            .SetMinimumLevel(LogLevel.Error)
+            .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
+        _builder.Services.Configure<ConsoleLoggerOptions>(console =>
+            console.LogToStandardErrorThreshold = LogLevel.Trace
+        );
+        _builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel =>
+                (kestrel.AddServerHeader, kestrel.Limits.MaxConcurrentConnections) = (false, maxConnections)
+            );
     }
 
     /// <summary>Cancelled when the ports begin to close: streams without an end are to end then.</summary>
@@ -77,10 +95,17 @@ public sealed class ServerPorts : IAsyncDisposable
 
     /// <summary>The first of some ports in a row, on none of which anybody listens now.</summary>
     /// <exception cref="PortException">There are none.</exception>
-    public static int FindFree(int count = 1) => Enumerable.Range(0, MaxTries).Select(_ => Random.Shared.Next(LowestFree, HighestFree - count))
-        .FirstOrDefault(first => Enumerable.Range(first, count).All(port => Trouble(new IPEndPoint(IPAddress.Any, port)) is null)) is > 0 and var free
-        ? free
-        : throw new PortException($"no free port was found between {LowestFree} and {HighestFree}.");
+    public static int FindFree(int count = 1) =>
+        Enumerable
+            .Range(0, MaxTries)
+            .Select(_ => Random.Shared.Next(LowestFree, HighestFree - count))
+            .FirstOrDefault(first =>
+                Enumerable.Range(first, count).All(port => Trouble(new IPEndPoint(IPAddress.Any, port)) is null)
+            )
+            is > 0
+                and var free
+            ? free
+            : throw new PortException($"no free port was found between {LowestFree} and {HighestFree}.");
 
     /// <summary>What keeps a listener from an address; null when nothing does.</summary>
     public static SocketException? Trouble(IPEndPoint address)
@@ -98,11 +123,18 @@ public sealed class ServerPorts : IAsyncDisposable
         }
     }
 
-    /// <summary>For who starts several servers: one line says that a port is taken, where each would say its own.</summary>
+    /// <summary>
+    /// For who starts several servers: one line says that a port is taken, where each would say its own.
+    /// </summary>
     /// <exception cref="PortException">A port is taken, or is none of this machine.</exception>
     public static void EnsureFree(IEnumerable<IPEndPoint> addresses)
     {
-        if (addresses.Select(address => Explain(address, $"{address}")).FirstOrDefault(problem => problem is not null) is { } taken)
+        if (
+            addresses
+                .Select(address => Explain(address, $"{address}"))
+                .FirstOrDefault(problem => problem is not null) is
+            { } taken
+        )
         {
             throw taken;
         }
@@ -110,10 +142,12 @@ public sealed class ServerPorts : IAsyncDisposable
 
     /// <summary>A port on which a function serves each connection.</summary>
     /// <param name="shown">The address as messages name it; null for the address itself.</param>
-    public void Listen(IPEndPoint address, ConnectionDelegate serve, string? shown = null) => Listen(address, shown, listen => listen.Use(_ => serve));
+    public void Listen(IPEndPoint address, ConnectionDelegate serve, string? shown = null) =>
+        Listen(address, shown, listen => listen.Use(_ => serve));
 
     /// <summary>A port of HTTP/1.1, which answers what is given to <see cref="Map"/>.</summary>
-    public void ListenWeb(IPEndPoint address, string? shown = null) => Listen(address, shown, listen => listen.Protocols = HttpProtocols.Http1);
+    public void ListenWeb(IPEndPoint address, string? shown = null) =>
+        Listen(address, shown, listen => listen.Protocols = HttpProtocols.Http1);
 
     /// <summary>A port of gRPC (cleartext HTTP/2), on which the services of <see cref="Add"/> answer.</summary>
     public void ListenGrpc(IPEndPoint address, string? shown = null)
@@ -135,7 +169,10 @@ public sealed class ServerPorts : IAsyncDisposable
     public void Add<TService>(TService service, int maxBytes)
         where TService : class
     {
-        _builder.Services.AddSingleton(service).AddGrpc().AddServiceOptions<TService>(grpc => grpc.MaxReceiveMessageSize = maxBytes);
+        _builder
+            .Services.AddSingleton(service)
+            .AddGrpc()
+            .AddServiceOptions<TService>(grpc => grpc.MaxReceiveMessageSize = maxBytes);
         _maps.Add(app => app.MapGrpcService<TService>());
     }
 
@@ -143,7 +180,8 @@ public sealed class ServerPorts : IAsyncDisposable
     public void Map(Action<WebApplication> map) => _maps.Add(map);
 
     /// <summary>Changes the limits of HTTP.</summary>
-    public void Limit(Action<KestrelServerLimits> limit) => _builder.WebHost.ConfigureKestrel(kestrel => limit(kestrel.Limits));
+    public void Limit(Action<KestrelServerLimits> limit) =>
+        _builder.WebHost.ConfigureKestrel(kestrel => limit(kestrel.Limits));
 
     /// <exception cref="PortException">A port is taken, or is none of this machine.</exception>
     public async Task StartAsync(CancellationToken cancellation = default)
@@ -191,11 +229,15 @@ public sealed class ServerPorts : IAsyncDisposable
     private PortException Explain(Exception failure)
     {
         return _addresses.Select(port => Explain(port.Key, port.Value)).FirstOrDefault(problem => problem is not null)
-            ?? new PortException($"{failure.GetBaseException().Message.TrimEnd('.')}: try again, or choose another port."); // It is free by now.
+            ?? new PortException(
+                $"{failure.GetBaseException().Message.TrimEnd('.')}: try again, or choose another port."
+            ); // It is free by now.
     }
 
-    private static PortException? Explain(IPEndPoint address, string shown) => Trouble(address) is not { } trouble ? null
-        : trouble.SocketErrorCode == SocketError.AddressAlreadyInUse ? new PortException($"{shown} is taken: stop what listens there, or choose another port.")
+    private static PortException? Explain(IPEndPoint address, string shown) =>
+        Trouble(address) is not { } trouble ? null
+        : trouble.SocketErrorCode == SocketError.AddressAlreadyInUse
+            ? new PortException($"{shown} is taken: stop what listens there, or choose another port.")
         : new PortException($"{shown} cannot be listened on: {trouble.Message}.");
 }
 

@@ -5,7 +5,9 @@ using System.Text;
 namespace Ordo.Machine;
 
 /// <summary>Reads what <see cref="ByteWriter"/> wrote, and never throws.</summary>
-/// <remarks>After a read that goes wrong <see cref="Failed"/> is set, and all later ones give zero: a codec checks once.</remarks>
+/// <remarks>
+/// After a read that goes wrong <see cref="Failed"/> is set, and all later ones give zero: a codec checks once.
+/// </remarks>
 public ref struct ByteReader(ReadOnlySpan<byte> bytes)
 {
     private readonly ReadOnlySpan<byte> _bytes = bytes;
@@ -45,6 +47,7 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
     }
 
     public uint UInt32() => Raw(4) is { Length: 4 } span ? BinaryPrimitives.ReadUInt32LittleEndian(span) : 0;
+
     public ulong UInt64() => Raw(8) is { Length: 8 } span ? BinaryPrimitives.ReadUInt64LittleEndian(span) : 0;
 
     /// <summary>Reads what <see cref="ByteWriter.Var"/> wrote: at most 10 bytes, and no bit above the 64th.</summary>

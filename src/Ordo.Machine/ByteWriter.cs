@@ -22,7 +22,9 @@ public sealed class ByteWriter(int capacity = 256)
     /// <summary>Forgets what is written and keeps the buffer.</summary>
     public void Clear() => Length = 0;
 
-    /// <summary>Makes room for <paramref name="count"/> bytes and hands them out to be filled; they count as written.</summary>
+    /// <summary>
+    /// Makes room for <paramref name="count"/> bytes and hands them out to be filled; they count as written.
+    /// </summary>
     public Span<byte> Take(int count)
     {
         if (_bytes.Length - Length < count)
@@ -36,8 +38,11 @@ public sealed class ByteWriter(int capacity = 256)
     }
 
     public void Byte(byte value) => Take(1)[0] = value;
+
     public void Bool(bool value) => Byte(value ? (byte)1 : (byte)0);
+
     public void UInt32(uint value) => BinaryPrimitives.WriteUInt32LittleEndian(Take(4), value);
+
     public void UInt64(ulong value) => BinaryPrimitives.WriteUInt64LittleEndian(Take(8), value);
 
     /// <summary>Writes an unsigned number in 1 to 10 bytes (LEB128): small numbers are short.</summary>

@@ -4,7 +4,9 @@ using System.Numerics;
 
 namespace Ordo.Machine;
 
-/// <summary>CRC-32C (Castagnoli; RFC 3720, appendix B.4); the checksum of a followed by b is <c>Of(b, Of(a))</c>.</summary>
+/// <summary>
+/// CRC-32C (Castagnoli; RFC 3720, appendix B.4); the checksum of a followed by b is <c>Of(b, Of(a))</c>.
+/// </summary>
 public static class Crc32C
 {
     public static uint Of(ReadOnlySpan<byte> bytes, uint before = 0)

@@ -3,7 +3,9 @@ using System.Buffers.Binary;
 
 namespace Ordo.Machine;
 
-/// <summary>A fast 64-bit hash of bytes that is the same everywhere, to find flipped bits and differing states.</summary>
+/// <summary>
+/// A fast 64-bit hash of bytes that is the same everywhere, to find flipped bits and differing states.
+/// </summary>
 /// <remarks>It is no protection against somebody who forges them.</remarks>
 public static class Hash64
 {

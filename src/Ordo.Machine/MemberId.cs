@@ -2,9 +2,12 @@ using System.Globalization;
 
 namespace Ordo.Machine;
 
-/// <summary>One member of a cluster: its number, 1 to <see cref="Max"/>, and which of its lives; number 0 is nobody.</summary>
-/// <remarks>Whoever takes the place of a member that lost its directory has the same number and a later life. To the order that is somebody
-/// else, bound by nothing that the one before had promised. People see the number only.</remarks>
+/// <summary>
+/// One member of a cluster: its number, 1 to <see cref="Max"/>, and which of its lives; number 0 is nobody.
+/// </summary>
+/// <remarks>Whoever takes the place of a member that lost its directory has the same number and a later life. To the
+/// order that is somebody else, bound by nothing that the one before had promised. People see the number
+/// only.</remarks>
 public readonly record struct MemberId(int Value, int Life = 0)
 {
     /// <summary>The largest member number. One byte on the wire; a cluster has at most a handful of voters.</summary>
@@ -21,5 +24,7 @@ public readonly record struct MemberId(int Value, int Life = 0)
     public override string ToString() => Value.ToString(CultureInfo.InvariantCulture);
 }
 
-/// <summary>What one member sends to another: each algorithm derives its own, and the shell moves them without knowing more.</summary>
+/// <summary>
+/// What one member sends to another: each algorithm derives its own, and the shell moves them without knowing more.
+/// </summary>
 public abstract record PeerMessage;

@@ -9,7 +9,9 @@ namespace Ordo.Machine;
 /// <remarks>A stranger's words cannot move the cursor, change colours or begin a line of their own.</remarks>
 public static class PlainLine
 {
-    /// <summary>The text with a blank for each line end and tab, and <c>\u001b</c> for every other character that controls.</summary>
+    /// <summary>
+    /// The text with a blank for each line end and tab, and <c>\u001b</c> for every other character that controls.
+    /// </summary>
     public static string Of(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -34,7 +36,13 @@ public static class PlainLine
         return line.ToString();
     }
 
-    /// <summary>Whether a character controls instead of showing something, as one does that turns the direction of text.</summary>
-    public static bool Controls(char letter) => char.GetUnicodeCategory(letter)
-        is UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator;
+    /// <summary>
+    /// Whether a character controls instead of showing something, as one does that turns the direction of text.
+    /// </summary>
+    public static bool Controls(char letter) =>
+        char.GetUnicodeCategory(letter)
+            is UnicodeCategory.Control
+                or UnicodeCategory.Format
+                or UnicodeCategory.LineSeparator
+                or UnicodeCategory.ParagraphSeparator;
 }

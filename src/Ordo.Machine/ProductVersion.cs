@@ -5,6 +5,11 @@ namespace Ordo.Machine;
 /// <summary>Which Ordo this is.</summary>
 public static class ProductVersion
 {
-    /// <summary>What <c>ordo --version</c> prints: the version of <c>Directory.Build.props</c>, a plus sign, and the commit.</summary>
-    public static string Text { get; } = typeof(ProductVersion).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion;
+    /// <summary>
+    /// What <c>ordo --version</c> prints: the version of <c>Directory.Build.props</c>, a plus sign, and the commit.
+    /// </summary>
+    public static string Text { get; } =
+        typeof(ProductVersion)
+            .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!
+            .InformationalVersion;
 }

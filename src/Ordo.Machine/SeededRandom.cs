@@ -3,7 +3,9 @@ using System.Numerics;
 
 namespace Ordo.Machine;
 
-/// <summary>The only randomness a machine may use: the same seed gives the same numbers on every machine and every version.</summary>
+/// <summary>
+/// The only randomness a machine may use: the same seed gives the same numbers on every machine and every version.
+/// </summary>
 /// <remarks>It is xoshiro256** (Blackman and Vigna, 2018), its state filled from the seed by SplitMix64.</remarks>
 public sealed class SeededRandom
 {

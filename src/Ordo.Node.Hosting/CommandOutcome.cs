@@ -3,17 +3,22 @@ using Ordo.State;
 namespace Ordo.Node.Hosting;
 
 public readonly record struct CommandOutcome(CommandResult Result, Failure? Failure);
+
 public readonly record struct ReadOutcome<T>(T? Value, Failure? Failure);
 
 /// <summary>Turns a command's callbacks into a task that the face awaits.</summary>
-internal sealed class CommandTask() : TaskCompletionSource<CommandOutcome>(TaskCreationOptions.RunContinuationsAsynchronously), ICommandCaller
+internal sealed class CommandTask()
+    : TaskCompletionSource<CommandOutcome>(TaskCreationOptions.RunContinuationsAsynchronously),
+        ICommandCaller
 {
     public void Done(in CommandResult result) => TrySetResult(new CommandOutcome(result, null));
+
     public void Failed(in Failure failure) => TrySetResult(new CommandOutcome(default, failure));
 }
 
 internal sealed class ReadTask<T>(Func<OrdoState, T> read)
-    : TaskCompletionSource<ReadOutcome<T>>(TaskCreationOptions.RunContinuationsAsynchronously), IReadCaller
+    : TaskCompletionSource<ReadOutcome<T>>(TaskCreationOptions.RunContinuationsAsynchronously),
+        IReadCaller
 {
     public void Run(OrdoState state)
     {

@@ -1,7 +1,9 @@
 namespace Ordo.Node.Hosting;
 
 /// <summary>Jobs that are done one after the other, on a thread that is there while there are some.</summary>
-/// <remarks>No thread of the pool: writing to a disk blocks, and the pool may have one thread only, which the loop needs.</remarks>
+/// <remarks>
+/// No thread of the pool: writing to a disk blocks, and the pool may have one thread only, which the loop needs.
+/// </remarks>
 internal sealed class JobQueue
 {
     private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(20); // The parts of a snapshot follow each other.
@@ -23,7 +25,12 @@ internal sealed class JobQueue
                 if (!_running)
                 {
                     _running = true;
-                    Idle = Task.Factory.StartNew(Run, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+                    Idle = Task.Factory.StartNew(
+                        Run,
+                        CancellationToken.None,
+                        TaskCreationOptions.LongRunning,
+                        TaskScheduler.Default
+                    );
                 }
             }
         }

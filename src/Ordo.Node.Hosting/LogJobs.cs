@@ -1,8 +1,8 @@
 namespace Ordo.Node.Hosting;
 
 /// <summary>The jobs that wait for the storage thread.</summary>
-/// <remarks>It sleeps at once when there is none: spinning for the next one, as the collections of the platform do, takes the cores
-/// from the members beside it (docs/BENCHMARKS.md).</remarks>
+/// <remarks>It sleeps at once when there is none: spinning for the next one, as the collections of the platform do,
+/// takes the cores from the members beside it (docs/BENCHMARKS.md).</remarks>
 internal sealed class LogJobs
 {
     private readonly object _gate = new(); // Monitor waits without spinning.

@@ -6,7 +6,9 @@ using Ordo.Storage;
 
 namespace Ordo.Node.Hosting;
 
-/// <summary>A member's data directory: locked while open, and marked with the identity that formation works with (PROMISES 9).</summary>
+/// <summary>
+/// A member's data directory: locked while open, and marked with the identity that formation works with (PROMISES 9).
+/// </summary>
 public sealed class MemberDirectory : IDisposable
 {
     private const string IdentityName = "member";
@@ -24,8 +26,11 @@ public sealed class MemberDirectory : IDisposable
     public IDisk Disk { get; }
     public DirectoryIdentity Identity { get; private set; }
 
-    /// <summary>Opens the directory of a member, unless a running one holds it; a new one gets a mark that nobody else has.</summary>
-    public static MemberDirectory Open(string path, MemberId member) => Open(PosixDisk.CreateDirectory(path), path, member);
+    /// <summary>
+    /// Opens the directory of a member, unless a running one holds it; a new one gets a mark that nobody else has.
+    /// </summary>
+    public static MemberDirectory Open(string path, MemberId member) =>
+        Open(PosixDisk.CreateDirectory(path), path, member);
 
     /// <summary>The same over any disk; the path is only a name.</summary>
     internal static MemberDirectory Open(IDisk disk, string path, MemberId member, string settingPrefix = "--")
@@ -42,7 +47,8 @@ public sealed class MemberDirectory : IDisposable
             else if (identity.Member != member)
             {
                 throw new MemberInvariantException(
-                    $"{path} is the directory of member {identity.Member}, not of member {member}. Start it with {settingPrefix}member {identity.Member}, or give another {settingPrefix}data.");
+                    $"{path} is the directory of member {identity.Member}, not of member {member}. Start it with {settingPrefix}member {identity.Member}, or give another {settingPrefix}data."
+                );
             }
 
             return new MemberDirectory(disk, held, identity);
@@ -66,14 +72,17 @@ public sealed class MemberDirectory : IDisposable
             if (Load(disk) is { Started: true }) // Others are written again: an earlier attempt was cut short.
             {
                 throw new MemberInvariantException(
-                    $"{path} holds a member that has started. Put its cluster's ordo.json back beside it, or give another --data.");
+                    $"{path} holds a member that has started. Put its cluster's ordo.json back beside it, or give another --data."
+                );
             }
 
             Save(disk, identity);
         }
     }
 
-    /// <summary>Writes the directory of the member that begins a restored cluster; the others join it as replaced members do.</summary>
+    /// <summary>
+    /// Writes the directory of the member that begins a restored cluster; the others join it as replaced members do.
+    /// </summary>
     /// <param name="first">That member.</param>
     /// <param name="roster">What <see cref="RestoredCluster.Begin"/> gave for the state.</param>
     /// <exception cref="MemberInvariantException">There is something in the directory.</exception>
@@ -86,14 +95,20 @@ public sealed class MemberDirectory : IDisposable
 
         var own = roster.Of(first)!;
         var identity = new LogIdentity(roster.Cluster, own.Id);
-        SnapshotStore.Open(disk, identity).Save(index: 1, term: roster.IsCarried ? BeforeCarrier : 1, writer => state.Capture().Write(writer.Write));
+        SnapshotStore
+            .Open(disk, identity)
+            .Save(index: 1, term: roster.IsCarried ? BeforeCarrier : 1, writer => state.Capture().Write(writer.Write));
         MemberStorage.Open(disk, identity, new WalOptions(), (uint)Random.Shared.Next()).Dispose(); // Now it has a log.
         Save(disk, new DirectoryIdentity(own.Id, own.Mark, roster) { Started = true }); // Last: without it there is no member here.
     }
 
     /// <summary>All that the directory of a stopped member holds, for a restore when its cluster is lost.</summary>
-    /// <remarks>Entries count that were not known to be committed: what a majority acknowledged can be among them.</remarks>
-    /// <exception cref="MemberInvariantException">There is no member in the directory, or it has lost its log.</exception>
+    /// <remarks>
+    /// Entries count that were not known to be committed: what a majority acknowledged can be among them.
+    /// </remarks>
+    /// <exception cref="MemberInvariantException">
+    /// There is no member in the directory, or it has lost its log.
+    /// </exception>
     public static (Guid Cluster, OrdoState State) Recover(string path)
     {
         var disk = new PosixDisk(path);
@@ -121,13 +136,16 @@ public sealed class MemberDirectory : IDisposable
     }
 
     /// <summary>Opens the log and the snapshots.</summary>
-    /// <exception cref="MemberInvariantException">The log is gone: the member would vote as if it never had (PROMISES 9).</exception>
+    /// <exception cref="MemberInvariantException">
+    /// The log is gone: the member would vote as if it never had (PROMISES 9).
+    /// </exception>
     public MemberStorage OpenStorage(WalOptions options)
     {
         if (Identity.Started && !WriteAheadLog.Exists(Disk))
         {
             throw new MemberInvariantException(
-                $"Member {Identity.Member} has started over this directory before, but its log is gone. Put the files back; without them it must not vote.");
+                $"Member {Identity.Member} has started over this directory before, but its log is gone. Put the files back; without them it must not vote."
+            );
         }
 
         if (!Identity.Started && WriteAheadLog.Exists(Disk))
@@ -135,10 +153,18 @@ public sealed class MemberDirectory : IDisposable
             SetAside(NewFolder()); // What a member promised under another identity is not what this one does: setting it aside was cut short.
         }
 
-        return MemberStorage.Open(Disk, new LogIdentity(Identity.Roster!.Cluster, Identity.Member), options, (uint)Random.Shared.Next(), Incarnation.FirstBoot(Identity.Id));
+        return MemberStorage.Open(
+            Disk,
+            new LogIdentity(Identity.Roster!.Cluster, Identity.Member),
+            options,
+            (uint)Random.Shared.Next(),
+            Incarnation.FirstBoot(Identity.Id)
+        );
     }
 
-    /// <summary>Sets everything aside that the directory holds, and makes it one that belongs to no cluster yet.</summary>
+    /// <summary>
+    /// Sets everything aside that the directory holds, and makes it one that belongs to no cluster yet.
+    /// </summary>
     /// <returns>The folder in it where everything is now.</returns>
     public string BeginAnew()
     {
@@ -178,7 +204,9 @@ public sealed class MemberDirectory : IDisposable
         }
 
         return RosterCodec.TryRead(bytes)
-            ?? throw new MemberInvariantException($"The file '{IdentityName}' is whole, but makes no sense to this version of Ordo.");
+            ?? throw new MemberInvariantException(
+                $"The file '{IdentityName}' is whole, but makes no sense to this version of Ordo."
+            );
     }
 
     private static void Save(IDisk disk, DirectoryIdentity identity)

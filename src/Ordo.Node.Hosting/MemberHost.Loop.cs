@@ -75,8 +75,17 @@ public sealed partial class MemberHost
         var snapshots = new SnapshotWork(storage, log.ReleaseUpTo, Metrics, PostQuietly, Fail, _log, _turns.Token);
         await using var timer = new Timer(_ => PostQuietly(new WakeInput()));
         _snapshot.Saved = storage.Recovered.Order.SnapshotIndex;
-        await using var carrier = _options.Carrier?.Invoke(new CarrierMember(
-            ((IPeerHost)this).HelloTo(Formation.Carrier), storage.Recovered, storage.ReadSnapshot, _directory.Disk, PostQuietly, Fail, _log));
+        await using var carrier = _options.Carrier?.Invoke(
+            new CarrierMember(
+                ((IPeerHost)this).HelloTo(Formation.Carrier),
+                storage.Recovered,
+                storage.ReadSnapshot,
+                _directory.Disk,
+                PostQuietly,
+                Fail,
+                _log
+            )
+        );
         _carrier = carrier;
         try
         {
@@ -98,8 +107,12 @@ public sealed partial class MemberHost
         }
     }
 
-    /// <summary>Reads the directory. Null when it is damaged, and the others can go on without it (Alagappan et al., FAST 2018).</summary>
-    /// <remarks>Only what was written by this member and is no longer so counts as damage; everything else people can put right.</remarks>
+    /// <summary>
+    /// Reads the directory. Null when it is damaged, and the others can go on without it (Alagappan et al., FAST 2018).
+    /// </summary>
+    /// <remarks>
+    /// Only what was written by this member and is no longer so counts as damage; everything else people can put right.
+    /// </remarks>
     private MemberStorage? OpenStorage()
     {
         try
@@ -122,7 +135,9 @@ public sealed partial class MemberHost
         }
     }
 
-    /// <summary>Makes the new start durable, greets the peers, and waits for all of them, a short election at most.</summary>
+    /// <summary>
+    /// Makes the new start durable, greets the peers, and waits for all of them, a short election at most.
+    /// </summary>
     private async Task OpenedAsync(Recovered recovered)
     {
         while (!TryKeepStart(recovered) && !_turns.IsCancellationRequested)
@@ -137,7 +152,9 @@ public sealed partial class MemberHost
         }
     }
 
-    /// <summary>Greetings write the same file: each change of it is made under the lock. False when the disk is full.</summary>
+    /// <summary>
+    /// Greetings write the same file: each change of it is made under the lock. False when the disk is full.
+    /// </summary>
     private bool TryKeepStart(Recovered recovered)
     {
         lock (_formationLock)
@@ -159,7 +176,9 @@ public sealed partial class MemberHost
         }
     }
 
-    /// <summary>The process stays, and says why it takes no part (PROMISES 9), as long as nobody awaits another directory.</summary>
+    /// <summary>
+    /// The process stays, and says why it takes no part (PROMISES 9), as long as nobody awaits another directory.
+    /// </summary>
     private async Task RefuseUntilReplacedAsync()
     {
         _view = null;
@@ -167,8 +186,7 @@ public sealed partial class MemberHost
         do
         {
             RefuseWaiting();
-        }
-        while (_formation.State != FormationState.Replaced && await _inbox.Reader.WaitToReadAsync(_stop.Token));
+        } while (_formation.State != FormationState.Replaced && await _inbox.Reader.WaitToReadAsync(_stop.Token));
     }
 
     /// <summary>Nothing that this directory promised counts any more: another one takes its place.</summary>
@@ -178,7 +196,13 @@ public sealed partial class MemberHost
         {
             _stop.Token.ThrowIfCancellationRequested();
             LogSetAside(_options.DataDirectory, _directory.BeginAnew());
-            _formation = new Formation([.. _options.Members.Select(member => new MemberId(member.Id))], _directory.Identity, bootstrap: false, Guid.NewGuid(), _options.Certificates is not null);
+            _formation = new Formation(
+                [.. _options.Members.Select(member => new MemberId(member.Id))],
+                _directory.Identity,
+                bootstrap: false,
+                Guid.NewGuid(),
+                _options.Certificates is not null
+            );
             (_isNew, _damage, _notes, _armed, _soundAt) = (true, null, null, Instant.Forever, Instant.Forever);
             Volatile.Write(ref _flushedRecord, 0);
             _formed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -243,13 +267,20 @@ public sealed partial class MemberHost
         }
     }
 
-    /// <summary>Who waits for news at a member that has been cut off for a while would hear of none: other members have them.</summary>
+    /// <summary>
+    /// Who waits for news at a member that has been cut off for a while would hear of none: other members have them.
+    /// </summary>
     private void EndWaitsIf(bool isCutOff, Instant now)
     {
         _soundAt = isCutOff ? Instant.Min(_soundAt, now) : now;
         if (now - _soundAt > 2 * _options.ElectionTimeoutMax)
         {
-            _waiting.End(new Failure(FailureKind.NotDone, "This member finds no leader, or its disk takes nothing, and so it hears of nothing new. Read on at another member."));
+            _waiting.End(
+                new Failure(
+                    FailureKind.NotDone,
+                    "This member finds no leader, or its disk takes nothing, and so it hears of nothing new. Read on at another member."
+                )
+            );
         }
     }
 
@@ -257,8 +288,12 @@ public sealed partial class MemberHost
     {
         switch (input)
         {
-            case WakeInput: _armed = Instant.Forever; break;
-            case ViewInput view: view.View.TrySetResult(member.View()); break;
+            case WakeInput:
+                _armed = Instant.Forever;
+                break;
+            case ViewInput view:
+                view.View.TrySetResult(member.View());
+                break;
             case SubmitInput { Caller: TracedCommand traced }:
                 traced.Taken();
                 _inputs.Add(input);
@@ -280,7 +315,9 @@ public sealed partial class MemberHost
                 _heard = true;
                 _inputs.Add(input);
                 break;
-            default: _inputs.Add(input); break;
+            default:
+                _inputs.Add(input);
+                break;
         }
     }
 
@@ -300,7 +337,9 @@ public sealed partial class MemberHost
         _links.Send(effects.Messages);
     }
 
-    /// <summary>The carrier has the log, and keeps it better than one member can: there is nothing to wait for.</summary>
+    /// <summary>
+    /// The carrier has the log, and keeps it better than one member can: there is nothing to wait for.
+    /// </summary>
     private void SendTo(ICarrier carrier, MemberEffects effects)
     {
         if (effects.Persist is { } record)
@@ -324,7 +363,9 @@ public sealed partial class MemberHost
         Metrics.AnsweringAt = TurnClock.Now;
         if (_heard)
         {
-            Metrics.Heard([.. member.View().Others.Select(other => (other.Key.Value, other.Value.Status.Applied.Value))]);
+            Metrics.Heard([
+                .. member.View().Others.Select(other => (other.Key.Value, other.Value.Status.Applied.Value)),
+            ]);
             _heard = false;
         }
     }
@@ -333,7 +374,12 @@ public sealed partial class MemberHost
     {
         var order = member.Order;
         var before = _view;
-        if (before is not null && before.Role == member.Role && before.Leader == order.Leader && before.Term == order.Term)
+        if (
+            before is not null
+            && before.Role == member.Role
+            && before.Leader == order.Leader
+            && before.Term == order.Term
+        )
         {
             return;
         }
@@ -342,7 +388,13 @@ public sealed partial class MemberHost
         _shown.TrySetResult();
         if (_carrier is not null)
         {
-            LogCarried(Self.Value, _carrier.Name, !order.Leader.IsNone ? "orders" : before is null ? "is asked" : "does not answer");
+            LogCarried(
+                Self.Value,
+                _carrier.Name,
+                !order.Leader.IsNone ? "orders"
+                    : before is null ? "is asked"
+                    : "does not answer"
+            );
         }
         else if (order.Leader.IsNone && before is { Leader.IsNone: false })
         {
@@ -363,7 +415,10 @@ public sealed partial class MemberHost
         if (next < _armed && next > now)
         {
             _armed = next;
-            timer.Change(TimeSpan.FromMilliseconds(Math.Ceiling((next - now).TotalMilliseconds)), Timeout.InfiniteTimeSpan); // It knows whole ones only.
+            timer.Change(
+                TimeSpan.FromMilliseconds(Math.Ceiling((next - now).TotalMilliseconds)),
+                Timeout.InfiniteTimeSpan
+            ); // It knows whole ones only.
         }
     }
 
@@ -383,16 +438,30 @@ public sealed partial class MemberHost
     {
         switch (input)
         {
-            case SubmitInput submit: submit.Caller.Failed(refusal); break;
-            case ReadInput read: read.Caller.Failed(refusal); break;
-            case ChangeInput change: change.Caller.Failed(refusal); break;
-            case ViewInput view: view.View.TrySetResult(null); break;
+            case SubmitInput submit:
+                submit.Caller.Failed(refusal);
+                break;
+            case ReadInput read:
+                read.Caller.Failed(refusal);
+                break;
+            case ChangeInput change:
+                change.Caller.Failed(refusal);
+                break;
+            case ViewInput view:
+                view.View.TrySetResult(null);
+                break;
         }
     }
 
     /// <summary>Failures whose message says everything; of others the stack is needed.</summary>
-    private static bool IsKnown(Exception failure) => failure is OrderInvariantException or MemberInvariantException or StorageException
-        or StateCorruptException or MalformedCommandException or IOException;
+    private static bool IsKnown(Exception failure) =>
+        failure
+            is OrderInvariantException
+                or MemberInvariantException
+                or StorageException
+                or StateCorruptException
+                or MalformedCommandException
+                or IOException;
 
     private void Fail(Exception failure)
     {
@@ -400,73 +469,123 @@ public sealed partial class MemberHost
         _stop.Cancel();
     }
 
-    private MemberOptions MemberOptions() => new()
-    {
-        SnapshotEveryBytes = _options.SnapshotEveryBytes,
-        MaxPendingCommands = _options.MaxPending,
-        MaxPendingReads = _options.MaxPending,
-        TopicRoom = _options.TopicRoom,
-        IsSecure = _options.Certificates is not null,
-        Roster = WithAddresses(_formation.Identity.Roster!),
-        Raft = new RaftOptions
+    private MemberOptions MemberOptions() =>
+        new()
         {
-            Self = _formation.Identity.Id,
-            Voters = _formation.Identity.Roster!.Membership.Voters,
-            ElectionTimeoutMin = _options.ElectionTimeoutMin,
-            ElectionTimeoutMax = _options.ElectionTimeoutMax,
-            HeartbeatInterval = _options.Heartbeat,
-        },
-    };
+            SnapshotEveryBytes = _options.SnapshotEveryBytes,
+            MaxPendingCommands = _options.MaxPending,
+            MaxPendingReads = _options.MaxPending,
+            TopicRoom = _options.TopicRoom,
+            IsSecure = _options.Certificates is not null,
+            Roster = WithAddresses(_formation.Identity.Roster!),
+            Raft = new RaftOptions
+            {
+                Self = _formation.Identity.Id,
+                Voters = _formation.Identity.Roster!.Membership.Voters,
+                ElectionTimeoutMin = _options.ElectionTimeoutMin,
+                ElectionTimeoutMax = _options.ElectionTimeoutMax,
+                HeartbeatInterval = _options.Heartbeat,
+            },
+        };
 
-    /// <summary>A roster of before the first change says nothing of addresses, and the one after it is made of what this gives.</summary>
-    private Roster WithAddresses(Roster roster) => roster with
-    {
-        Seats = [.. roster.Seats.Select(seat => seat.Peers.Length == 0 && _options.Members.FirstOrDefault(member => member.Id == seat.Id.Value) is { } member
-            ? seat with { Peers = MemberAddress.Of(member.PeerEndPoint), Api = member.ApiAddress }
-            : seat)],
-    };
+    /// <summary>
+    /// A roster of before the first change says nothing of addresses, and the one after it is made of what this gives.
+    /// </summary>
+    private Roster WithAddresses(Roster roster) =>
+        roster with
+        {
+            Seats =
+            [
+                .. roster.Seats.Select(seat =>
+                    seat.Peers.Length == 0
+                    && _options.Members.FirstOrDefault(member => member.Id == seat.Id.Value) is { } member
+                        ? seat with
+                        {
+                            Peers = MemberAddress.Of(member.PeerEndPoint),
+                            Api = member.ApiAddress,
+                        }
+                        : seat
+                ),
+            ],
+        };
 
-    [LoggerMessage(EventId = 10, Level = LogLevel.Error, Message =
-        "{Directory} is empty, but cluster {Cluster} knows another directory of this member. It neither votes nor acknowledges. Put the directory back and start again; if it is lost, run 'ordo cluster replace {Member}'.")]
+    [LoggerMessage(
+        EventId = 10,
+        Level = LogLevel.Error,
+        Message = "{Directory} is empty, but cluster {Cluster} knows another directory of this member. It neither votes nor acknowledges. Put the directory back and start again; if it is lost, run 'ordo cluster replace {Member}'."
+    )]
     private partial void LogEmptied(string directory, Guid cluster, int member);
 
-    [LoggerMessage(EventId = 25, Level = LogLevel.Error, Message =
-        "{Directory}: {Finding} This member takes no part until a majority of the others goes on without this directory, which is as it was. If there is none, people must decide (docs/OPERATIONS.md).")]
+    [LoggerMessage(
+        EventId = 25,
+        Level = LogLevel.Error,
+        Message = "{Directory}: {Finding} This member takes no part until a majority of the others goes on without this directory, which is as it was. If there is none, people must decide (docs/OPERATIONS.md)."
+    )]
     private partial void LogDamaged(string directory, string finding);
 
-    [LoggerMessage(EventId = 26, Level = LogLevel.Warning, Message =
-        "The cluster goes on without what {Directory} held. It is in the folder {Folder} there, which nobody needs any more, and the member begins anew.")]
+    [LoggerMessage(
+        EventId = 26,
+        Level = LogLevel.Warning,
+        Message = "The cluster goes on without what {Directory} held. It is in the folder {Folder} there, which nobody needs any more, and the member begins anew."
+    )]
     private partial void LogSetAside(string directory, string folder);
 
-    [LoggerMessage(EventId = 23, Level = LogLevel.Information, Message = "Member {Member} has joined cluster {Cluster}, and catches up.")]
+    [LoggerMessage(
+        EventId = 23,
+        Level = LogLevel.Information,
+        Message = "Member {Member} has joined cluster {Cluster}, and catches up."
+    )]
     private partial void LogJoined(int member, Guid cluster);
 
-    [LoggerMessage(EventId = 22, Level = LogLevel.Error, Message =
-        "This member was removed from its cluster, or another directory has taken the place of {Directory}. It takes no part any more. To have it join again, start it with an empty directory.")]
+    [LoggerMessage(
+        EventId = 22,
+        Level = LogLevel.Error,
+        Message = "This member was removed from its cluster, or another directory has taken the place of {Directory}. It takes no part any more. To have it join again, start it with an empty directory."
+    )]
     private partial void LogRemoved(string directory);
 
-    [LoggerMessage(EventId = 19, Level = LogLevel.Error, Message =
-        "{Directory} is an older copy of this member's directory: others remember what it has acknowledged since. It neither votes nor acknowledges. Put the newest directory back and start again (docs/OPERATIONS.md).")]
+    [LoggerMessage(
+        EventId = 19,
+        Level = LogLevel.Error,
+        Message = "{Directory} is an older copy of this member's directory: others remember what it has acknowledged since. It neither votes nor acknowledges. Put the newest directory back and start again (docs/OPERATIONS.md)."
+    )]
     private partial void LogOldCopy(string directory);
 
     [LoggerMessage(EventId = 28, Level = LogLevel.Information, Message = "Member {Member}: {Carrier} {Does}.")]
     private partial void LogCarried(int member, string carrier, string does);
 
-    [LoggerMessage(EventId = 11, Level = LogLevel.Information, Message = "Member {Member}: {Role} in term {Term}, the leader is {Leader}.")]
+    [LoggerMessage(
+        EventId = 11,
+        Level = LogLevel.Information,
+        Message = "Member {Member}: {Role} in term {Term}, the leader is {Leader}."
+    )]
     private partial void LogRole(int member, OrderRole role, long term, int leader);
 
-    [LoggerMessage(EventId = 13, Level = LogLevel.Information, Message = "Member {Member}: no leader any more (it was {Leader}) in term {Term}.")]
+    [LoggerMessage(
+        EventId = 13,
+        Level = LogLevel.Information,
+        Message = "Member {Member}: no leader any more (it was {Leader}) in term {Term}."
+    )]
     private partial void LogLeaderLost(int member, int leader, long term);
 
-    [LoggerMessage(EventId = 14, Level = LogLevel.Warning, Message =
-        "{Directory} is new: this member waits until its cluster lets it join ('ordo cluster add' or 'replace'). To form a new cluster instead, start every member once with {SettingPrefix}bootstrap. If it had a directory, give it that one.")]
+    [LoggerMessage(
+        EventId = 14,
+        Level = LogLevel.Warning,
+        Message = "{Directory} is new: this member waits until its cluster lets it join ('ordo cluster add' or 'replace'). To form a new cluster instead, start every member once with {SettingPrefix}bootstrap. If it had a directory, give it that one."
+    )]
     private partial void LogNotFormed(string directory, string settingPrefix);
 
-    [LoggerMessage(EventId = 17, Message =
-        "{Directory} was empty: counting begins anew there, each sequence at its start. If that is not meant, stop, and give {SettingPrefix}data the directory that was used before.")]
+    [LoggerMessage(
+        EventId = 17,
+        Message = "{Directory} was empty: counting begins anew there, each sequence at its start. If that is not meant, stop, and give {SettingPrefix}data the directory that was used before."
+    )]
     private partial void LogBegun(LogLevel level, string directory, string settingPrefix);
 
-    [LoggerMessage(EventId = 15, Level = LogLevel.Warning, Message = "Refused member {Peer}: {Reason} The directory of this member {Member} is {Directory}.")]
+    [LoggerMessage(
+        EventId = 15,
+        Level = LogLevel.Warning,
+        Message = "Refused member {Peer}: {Reason} The directory of this member {Member} is {Directory}."
+    )]
     private partial void LogRefused(int peer, string reason, int member, string directory);
 
     /// <summary>A member that replays its log sees tables that were full once, and are not any more.</summary>
@@ -488,15 +607,25 @@ public sealed partial class MemberHost
         }
     }
 
-    [LoggerMessage(EventId = 16, Level = LogLevel.Warning, Message =
-        "The table of idempotency keys is 80 % full: {Keys} of {Room}. Once it is full, requests with a new key are refused. Send fewer requests with keys, or have busy sequences keep them for a shorter time "
-        + "(ordo seq set NAME --key-retention 1d); that makes room as the keys of now expire.")]
+    [LoggerMessage(
+        EventId = 16,
+        Level = LogLevel.Warning,
+        Message = "The table of idempotency keys is 80 % full: {Keys} of {Room}. Once it is full, requests with a new key are refused. Send fewer requests with keys, or have busy sequences keep them for a shorter time "
+            + "(ordo seq set NAME --key-retention 1d); that makes room as the keys of now expire."
+    )]
     private partial void LogKeysFill(int keys, int room);
 
-    [LoggerMessage(EventId = 27, Level = LogLevel.Warning, Message =
-        "The registers are 80 % full: {Numbers} of {Room} numbers. Once they are full, documents get none. Archive some: ordo seq register NAME --archive FILE.")]
+    [LoggerMessage(
+        EventId = 27,
+        Level = LogLevel.Warning,
+        Message = "The registers are 80 % full: {Numbers} of {Room} numbers. Once they are full, documents get none. Archive some: ordo seq register NAME --archive FILE."
+    )]
     private partial void LogRegistersFill(int numbers, int room);
 
-    [LoggerMessage(EventId = 12, Level = LogLevel.Debug, Message = "Member {Member}: {Role} in term {Term}, without a leader.")]
+    [LoggerMessage(
+        EventId = 12,
+        Level = LogLevel.Debug,
+        Message = "Member {Member}: {Role} in term {Term}, without a leader."
+    )]
     private partial void LogSearching(int member, OrderRole role, long term);
 }

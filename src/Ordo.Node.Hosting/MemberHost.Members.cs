@@ -18,7 +18,11 @@ public sealed partial class MemberHost
         }
 
         PostQuietly(new TransferInput(new MemberId(to ?? 0)));
-        for (var until = TurnClock.Now + (2 * _options.ElectionTimeoutMax); to != Self.Value && _links.Count > 0 && TurnClock.Now < until;)
+        for (
+            var until = TurnClock.Now + (2 * _options.ElectionTimeoutMax);
+            to != Self.Value && _links.Count > 0 && TurnClock.Now < until;
+
+        )
         {
             await Task.Delay(TransferLook, _time);
             if (await ViewAsync() is { Leader: { IsNone: false } leader } && leader != Self)
@@ -38,13 +42,29 @@ public sealed partial class MemberHost
     {
         if (MemberAddress.TryParse(address) is not { } place)
         {
-            return (0, new Failure(FailureKind.Refused, "The address of a member is that of its peer port, as HOST:PORT."));
+            return (
+                0,
+                new Failure(FailureKind.Refused, "The address of a member is that of its peer port, as HOST:PORT.")
+            );
         }
 
-        var (hello, problem) = await PeerLink.AskAsync(place, ((IPeerHost)this).HelloTo(MemberId.None), _options.Certificates?.Invoke());
+        var (hello, problem) = await PeerLink.AskAsync(
+            place,
+            ((IPeerHost)this).HelloTo(MemberId.None),
+            _options.Certificates?.Invoke()
+        );
         return hello is null
-            ? (0, new Failure(FailureKind.Refused, $"No member answers at {address}: {problem} Start it first, and give the address of its peer port."))
-            : (hello.From.Value, await ChangeAsync(new MemberChange.Add(hello with { Peers = address }, isLearner), deadline));
+            ? (
+                0,
+                new Failure(
+                    FailureKind.Refused,
+                    $"No member answers at {address}: {problem} Start it first, and give the address of its peer port."
+                )
+            )
+            : (
+                hello.From.Value,
+                await ChangeAsync(new MemberChange.Add(hello with { Peers = address }, isLearner), deadline)
+            );
     }
 
     /// <summary>Has the members changed, if this one leads; gives why not, null when the change is in force.</summary>
@@ -58,7 +78,10 @@ public sealed partial class MemberHost
 
         return await Task.WhenAny(caller.Task, Task.Delay(deadline, _time)) == caller.Task
             ? (await caller.Task).Failure
-            : new Failure(FailureKind.Unknown, "The change was not seen in force before the deadline, and may still come. See 'ordo cluster status'.");
+            : new Failure(
+                FailureKind.Unknown,
+                "The change was not seen in force before the deadline, and may still come. See 'ordo cluster status'."
+            );
     }
 
     /// <summary>The member has applied a roster, which is told to the others from now on.</summary>
@@ -100,7 +123,10 @@ public sealed partial class MemberHost
         if (_formation.Identity.Roster is { } roster)
         {
             _links.Follow(roster);
-            _peers.CloseAllBut([.. roster.Seats.Where(seat => !seat.IsAwaited).Select(seat => seat.Id)], roster.IsSecure);
+            _peers.CloseAllBut(
+                [.. roster.Seats.Where(seat => !seat.IsAwaited).Select(seat => seat.Id)],
+                roster.IsSecure
+            );
         }
     }
 }

@@ -7,7 +7,9 @@ using Ordo.Storage;
 
 namespace Ordo.Node.Hosting;
 
-/// <summary>The shell around one <see cref="Member"/>: its inbox, its loop, its log's thread, and the connections to its peers.</summary>
+/// <summary>
+/// The shell around one <see cref="Member"/>: its inbox, its loop, its log's thread, and the connections to its peers.
+/// </summary>
 /// <remarks>Faces call it from any thread; everything that matters happens in the loop.</remarks>
 public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposable
 {
@@ -50,8 +52,16 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
     private volatile bool _draining;
     private bool _isClosed;
 
-    /// <summary>Opens a member's directory, in a cluster that gets older by any clock. Nothing runs before <see cref="Start"/>.</summary>
-    internal MemberHost(MemberHostOptions options, ILoggerFactory loggers, IDisk disk, TimeProvider time, TimeProvider? clock = null)
+    /// <summary>
+    /// Opens a member's directory, in a cluster that gets older by any clock. Nothing runs before <see cref="Start"/>.
+    /// </summary>
+    internal MemberHost(
+        MemberHostOptions options,
+        ILoggerFactory loggers,
+        IDisk disk,
+        TimeProvider time,
+        TimeProvider? clock = null
+    )
     {
         _options = options;
         _log = loggers.CreateLogger<MemberHost>();
@@ -60,7 +70,12 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
         _turns = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
         _refusals = new PeerRefusals(time);
         _inbox = Channel.CreateBounded<MemberInput>(
-            new BoundedChannelOptions((2 * options.MaxPending) + MaxOtherInputs) { FullMode = BoundedChannelFullMode.Wait, SingleReader = true });
+            new BoundedChannelOptions((2 * options.MaxPending) + MaxOtherInputs)
+            {
+                FullMode = BoundedChannelFullMode.Wait,
+                SingleReader = true,
+            }
+        );
         Self = new MemberId(options.Self);
         List<MemberId> members = [.. options.Members.Select(member => new MemberId(member.Id))];
         _directory = MemberDirectory.Open(disk, options.DataDirectory, Self, options.SettingPrefix);
@@ -73,10 +88,19 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
                 members.Add(Formation.Carrier); // 255, which the list of members may not have then.
             }
 
-            var identity = options.Carrier is not null ? Formation.Under(options.ClusterName, members, _directory.Identity)
-                : _isNew && options is { Bootstrap: true, ClusterName: { Length: > 0 } name } ? Formation.ByName(name, members, Self, options.Certificates is not null) : _directory.Identity;
+            var identity =
+                options.Carrier is not null ? Formation.Under(options.ClusterName, members, _directory.Identity)
+                : _isNew && options is { Bootstrap: true, ClusterName: { Length: > 0 } name }
+                    ? Formation.ByName(name, members, Self, options.Certificates is not null)
+                : _directory.Identity;
             identity = options.Carrier is null ? identity : identity with { Roster = WithAddresses(identity.Roster!) };
-            _formation = new Formation(members, identity, options.Bootstrap, Guid.NewGuid(), options.Certificates is not null);
+            _formation = new Formation(
+                members,
+                identity,
+                options.Bootstrap,
+                Guid.NewGuid(),
+                options.Certificates is not null
+            );
             KeepIdentity();
         }
         catch
@@ -93,12 +117,20 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
     /// <summary>Opens a member's directory for a host that shows one line when that fails.</summary>
     /// <exception cref="MemberStartException">The directory cannot be used, and why.</exception>
     public static MemberHost Open(MemberHostOptions options, ILoggerFactory loggers) =>
-        Open(options, () => new MemberHost(options, loggers, PosixDisk.CreateDirectory(options.DataDirectory), TimeProvider.System));
+        Open(options, () =>
+            new MemberHost(options, loggers, PosixDisk.CreateDirectory(options.DataDirectory), TimeProvider.System)
+        );
 
     /// <summary>The same over any disk, such as one in memory; its directory is only a name.</summary>
-    /// <param name="clock">The clock by which keys and sessions end; null for the system's. Time-outs keep to the system's.</param>
-    public static MemberHost Open(MemberHostOptions options, ILoggerFactory loggers, IDisk disk, TimeProvider? clock = null) =>
-        Open(options, () => new MemberHost(options, loggers, disk, TimeProvider.System, clock));
+    /// <param name="clock">
+    /// The clock by which keys and sessions end; null for the system's. Time-outs keep to the system's.
+    /// </param>
+    public static MemberHost Open(
+        MemberHostOptions options,
+        ILoggerFactory loggers,
+        IDisk disk,
+        TimeProvider? clock = null
+    ) => Open(options, () => new MemberHost(options, loggers, disk, TimeProvider.System, clock));
 
     private static MemberHost Open(MemberHostOptions options, Func<MemberHost> open)
     {
@@ -112,7 +144,10 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new MemberStartException($"The directory {options.DataDirectory} cannot be used: {failure.Message}", failure);
+            throw new MemberStartException(
+                $"The directory {options.DataDirectory} cannot be used: {failure.Message}",
+                failure
+            );
         }
     }
 
@@ -121,9 +156,11 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
     {
         if (_directory.Identity.Roster is { } roster && roster.IsCarried != (_options.Carrier is not null))
         {
-            throw new MemberInvariantException(_options.Carrier is null
-                ? $"The order of {_options.DataDirectory} comes from an etcd: start it with {_options.SettingPrefix}order etcd, or give an empty directory."
-                : $"{_options.DataDirectory} belongs to a cluster whose members order by themselves: leave {_options.SettingPrefix}order out, or give an empty directory.");
+            throw new MemberInvariantException(
+                _options.Carrier is null
+                    ? $"The order of {_options.DataDirectory} comes from an etcd: start it with {_options.SettingPrefix}order etcd, or give an empty directory."
+                    : $"{_options.DataDirectory} belongs to a cluster whose members order by themselves: leave {_options.SettingPrefix}order out, or give an empty directory."
+            );
         }
     }
 
@@ -133,17 +170,25 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
     public IReadOnlyList<AccessUser> Users => _users;
 
     /// <summary>Whether the cluster may have users that this member has not applied yet.</summary>
-    public bool MayHaveUsers => _level >= FeatureLevel.Members || _options.Certificates is not null || _options.Carrier is not null || _formation.Identity.Roster is { Version: > 0 };
+    public bool MayHaveUsers =>
+        _level >= FeatureLevel.Members
+        || _options.Certificates is not null
+        || _options.Carrier is not null
+        || _formation.Identity.Roster is { Version: > 0 };
 
     /// <summary>Whether the directory belonged to no cluster when it was opened.</summary>
     public bool IsNew => _isNew;
 
     public FormationState FormationState => _formation.State;
 
-    /// <summary>Completes when the member takes requests, or says why it takes none for now; never, if it ends before.</summary>
+    /// <summary>
+    /// Completes when the member takes requests, or says why it takes none for now; never, if it ends before.
+    /// </summary>
     public Task Running => _shown.Task;
 
-    /// <summary>Completes when the member has stopped: with null when it was asked to, else with one line that says why.</summary>
+    /// <summary>
+    /// Completes when the member has stopped: with null when it was asked to, else with one line that says why.
+    /// </summary>
     public Task<string?> Ended => _ended.Task;
 
     /// <summary>Why a peer is refused, in one sentence; null while none is.</summary>
@@ -157,7 +202,8 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
 
     private MemberId Self { get; }
 
-    public Task ServePeerAsync(Microsoft.AspNetCore.Connections.ConnectionContext connection) => _peers.OnConnectedAsync(connection);
+    public Task ServePeerAsync(Microsoft.AspNetCore.Connections.ConnectionContext connection) =>
+        _peers.OnConnectedAsync(connection);
 
     /// <summary>Starts dialing the peers and, once the cluster is formed, the member itself.</summary>
     public void Start()
@@ -179,8 +225,12 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
         _running = Task.Run(RunAsync);
     }
 
-    /// <summary>Has a command ordered, and waits until this member's state has applied it or the deadline passes.</summary>
-    /// <exception cref="ArgumentException">The command or the session breaks a rule; the face was to see that first.</exception>
+    /// <summary>
+    /// Has a command ordered, and waits until this member's state has applied it or the deadline passes.
+    /// </summary>
+    /// <exception cref="ArgumentException">
+    /// The command or the session breaks a rule; the face was to see that first.
+    /// </exception>
     public Task<CommandOutcome> SubmitAsync(Command command, SessionPlace? session, TimeSpan deadline)
     {
         var caller = new CommandTask();
@@ -189,10 +239,20 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
             : caller.Task;
     }
 
-    /// <summary>The same for callers who answer many at once. Gives one line, and does nothing, when a rule is broken.</summary>
-    /// <remarks>Else the caller hears of the outcome once: in this call, or later from the loop, which it must not hold up.</remarks>
+    /// <summary>
+    /// The same for callers who answer many at once. Gives one line, and does nothing, when a rule is broken.
+    /// </summary>
+    /// <remarks>
+    /// Else the caller hears of the outcome once: in this call, or later from the loop, which it must not hold up.
+    /// </remarks>
     /// <param name="trace">The trace that it belongs to; by default none.</param>
-    public string? TrySubmit(ICommandCaller caller, Command command, SessionPlace? session, TimeSpan deadline, ActivityContext trace = default)
+    public string? TrySubmit(
+        ICommandCaller caller,
+        Command command,
+        SessionPlace? session,
+        TimeSpan deadline,
+        ActivityContext trace = default
+    )
     {
         if ((command.Check() ?? session?.Check()) is { } error)
         {
@@ -229,7 +289,13 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
     }
 
     /// <inheritdoc/>
-    public async Task<ReadOutcome<T>> ReadWhenAsync<T>(string name, Func<OrdoState, T?> read, bool local, TimeSpan deadline, CancellationToken cancellation)
+    public async Task<ReadOutcome<T>> ReadWhenAsync<T>(
+        string name,
+        Func<OrdoState, T?> read,
+        bool local,
+        TimeSpan deadline,
+        CancellationToken cancellation
+    )
         where T : class
     {
         var caller = new WaitingTask<T>(name, read, _waiting);
@@ -238,7 +304,10 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
             caller.Failed(refusal);
         }
 
-        await using var registration = cancellation.UnsafeRegister(static (caller, token) => ((WaitingTask<T>)caller!).TrySetCanceled(token), caller);
+        await using var registration = cancellation.UnsafeRegister(
+            static (caller, token) => ((WaitingTask<T>)caller!).TrySetCanceled(token),
+            caller
+        );
         return await caller.Task;
     }
 
@@ -264,9 +333,17 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
     public Guid ClusterId => _formation.Identity.Roster?.Cluster ?? Guid.Empty;
 
     public async Task<ClusterView> ClusterAsync() =>
-        ClusterView.Of(_formation.Identity.Roster, _options.Members, _links.GreetingOf, await ViewAsync(), silent: TurnClock.Now + (-3 * _options.ElectionTimeoutMax));
+        ClusterView.Of(
+            _formation.Identity.Roster,
+            _options.Members,
+            _links.GreetingOf,
+            await ViewAsync(),
+            silent: TurnClock.Now + (-3 * _options.ElectionTimeoutMax)
+        );
 
-    /// <summary>Hands over leadership, lets what is under way be written, and ends. A second call waits for the first.</summary>
+    /// <summary>
+    /// Hands over leadership, lets what is under way be written, and ends. A second call waits for the first.
+    /// </summary>
     public Task StopAsync()
     {
         lock (_stopLock)
@@ -303,7 +380,12 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
     public async ValueTask DisposeAsync()
     {
         await StopAsync();
-        var released = _running.ContinueWith(_ => Release(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        var released = _running.ContinueWith(
+            _ => Release(),
+            CancellationToken.None,
+            TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default
+        );
         if (_running.IsCompleted)
         {
             await released;
@@ -322,7 +404,13 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
     {
         lock (_formationLock)
         {
-            return _formation.HelloTo(peer, _notes?.Of(peer)) with { Peers = MemberAddress.Of(Configured.PeerEndPoint), Api = Configured.ApiAddress, IsSecure = _options.Certificates is not null, Program = ProductVersion.Text };
+            return _formation.HelloTo(peer, _notes?.Of(peer)) with
+            {
+                Peers = MemberAddress.Of(Configured.PeerEndPoint),
+                Api = Configured.ApiAddress,
+                IsSecure = _options.Certificates is not null,
+                Program = ProductVersion.Text,
+            };
         }
     }
 
@@ -330,7 +418,8 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
 
     MemberCertificates? IPeerHost.Certificates => _options.Certificates?.Invoke();
 
-    bool IPeerHost.RequiresTls => _formation.Identity.Roster is { } roster ? roster.IsSecure : _options.Certificates is not null; // Nobody forms a cluster with strangers.
+    bool IPeerHost.RequiresTls =>
+        _formation.Identity.Roster is { } roster ? roster.IsSecure : _options.Certificates is not null; // Nobody forms a cluster with strangers.
 
     bool IPeerHost.IsFormed => _formation.State == FormationState.Formed;
 
@@ -347,14 +436,20 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
             var (state, roster) = (_formation.State, _formation.Identity.Roster);
             _formation.FlushedRecord = Volatile.Read(ref _flushedRecord);
             refusal = _formation.Take(hello);
-            refusal = hello.Level < _level ? new Refusal($"Member {hello.From} runs a version that knows less than this cluster uses. Update it.") : refusal;
+            refusal =
+                hello.Level < _level
+                    ? new Refusal(
+                        $"Member {hello.From} runs a version that knows less than this cluster uses. Update it."
+                    )
+                    : refusal;
             try
             {
                 KeepIdentity();
             }
             catch (DiskFullException) when (state == FormationState.Formed && _formation.State == state)
             {
-                // Only the roster is newer, which the order tells again after a restart. It is written with the next change.
+                // Only the roster is newer, which the order tells again after a restart. It is written with the next
+                // change.
             }
             catch (IOException failure)
             {
@@ -395,9 +490,11 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
     }
 
     void IPeerHost.LinkUp(MemberId peer) => PostQuietly(new LinkUpInput(peer));
+
     void IPeerHost.LinkDown(MemberId peer) => PostQuietly(new LinkDownInput(peer));
 
-    ValueTask IPeerHost.TakeAsync(MemberId from, PeerMessage message) => _inbox.Writer.WriteAsync(new PeerInput(from, message), _stop.Token);
+    ValueTask IPeerHost.TakeAsync(MemberId from, PeerMessage message) =>
+        _inbox.Writer.WriteAsync(new PeerInput(from, message), _stop.Token);
 
     private void KeepIdentity()
     {
@@ -406,7 +503,12 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
             _directory.Keep(_formation.Identity);
         }
 
-        if (_formation.State != FormationState.Formed || !_formed.TrySetResult() || !_isNew || _options.Carrier is not null)
+        if (
+            _formation.State != FormationState.Formed
+            || !_formed.TrySetResult()
+            || !_isNew
+            || _options.Carrier is not null
+        )
         {
             return;
         }
@@ -435,7 +537,9 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
     {
         switch (_formation.State)
         {
-            case FormationState.Emptied: LogEmptied(_options.DataDirectory, _formation.FoundCluster, Self.Value); break;
+            case FormationState.Emptied:
+                LogEmptied(_options.DataDirectory, _formation.FoundCluster, Self.Value);
+                break;
             case FormationState.Removed:
                 LogRemoved(_options.DataDirectory);
                 _turns.Cancel();
@@ -452,13 +556,19 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
         }
     }
 
-    private Failure? NotRunning() => _view is not null && !_draining && !_turns.IsCancellationRequested
-        ? null
-        : new Failure(FailureKind.NotDone, ReasonNotRunning());
+    private Failure? NotRunning() =>
+        _view is not null && !_draining && !_turns.IsCancellationRequested
+            ? null
+            : new Failure(FailureKind.NotDone, ReasonNotRunning());
 
     /// <summary>Gives a request to the loop, or says why not.</summary>
-    private Failure? Offer(MemberInput request) => NotRunning()
-        ?? (_carrier?.Refuses(request) is { } reason ? new Failure(FailureKind.NotDone, reason) : _inbox.Writer.TryWrite(request) ? null : (Failure?)NotTaken());
+    private Failure? Offer(MemberInput request) =>
+        NotRunning()
+        ?? (
+            _carrier?.Refuses(request) is { } reason ? new Failure(FailureKind.NotDone, reason)
+            : _inbox.Writer.TryWrite(request) ? null
+            : (Failure?)NotTaken()
+        );
 
     /// <summary>The member has stopped meanwhile, or its inbox is full.</summary>
     private Failure NotTaken()
@@ -473,24 +583,33 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
     }
 
     /// <summary>The loop has ended by itself, which is told in a moment.</summary>
-    private bool HasFailed => _turns.IsCancellationRequested && _formation.State is not (FormationState.OldCopy or FormationState.Removed or FormationState.Replaced);
+    private bool HasFailed =>
+        _turns.IsCancellationRequested
+        && _formation.State is not (FormationState.OldCopy or FormationState.Removed or FormationState.Replaced);
 
     /// <summary>Why the member takes no requests, in one sentence or two.</summary>
-    public string ReasonNotRunning() => (_formation.State, _draining || _ended.Task.IsCompleted || _stop.IsCancellationRequested || HasFailed) switch
-    {
-        (_, true) => "This member is stopping. Send the request to another member.",
-        (FormationState.Formed, _) => "This member is starting. Retry after a moment.",
-        (FormationState.Damaged or FormationState.Replaced, _) => $"{_damage} This member takes no part until the others, a majority of them, go on without its directory. Then it begins with an empty one.".TrimStart(),
-        (FormationState.Forming, _) => "The cluster is being formed: this member waits until all configured members have started."
-            + (LastRefusal is { } refusal ? $" {refusal}" : ""),
-        (FormationState.NotFormed, _) when _formation.FoundCluster != Guid.Empty =>
-            $"This member is no member of cluster {_formation.FoundCluster} yet. Have it join: ordo cluster add {MemberAddress.Of(Configured.PeerEndPoint)}",
-        (FormationState.Removed, _) => "This member was removed from the cluster, or another directory has its place. To have it join again, start it with an empty directory"
-            + (_formation.Identity.Roster!.IsNamed ? $" and {_options.SettingPrefix}bootstrap off." : "."),
-        (FormationState.NotFormed, _) => $"No cluster is formed in this directory. Start every member once with {_options.SettingPrefix}bootstrap.",
-        (FormationState.OldCopy, _) => "The directory of this member is an older copy of the one it had, which had acknowledged more: it does not vote. Give it back its newest directory.",
-        _ => $"The directory of this member is empty, but cluster {_formation.FoundCluster} knows another one: it does not vote. Put its directory back, or, if that is lost: ordo cluster replace {Self}",
-    };
+    public string ReasonNotRunning() =>
+        (_formation.State, _draining || _ended.Task.IsCompleted || _stop.IsCancellationRequested || HasFailed) switch
+        {
+            (_, true) => "This member is stopping. Send the request to another member.",
+            (FormationState.Formed, _) => "This member is starting. Retry after a moment.",
+            (FormationState.Damaged or FormationState.Replaced, _) =>
+                $"{_damage} This member takes no part until the others, a majority of them, go on without its directory. Then it begins with an empty one.".TrimStart(),
+            (FormationState.Forming, _) =>
+                "The cluster is being formed: this member waits until all configured members have started."
+                    + (LastRefusal is { } refusal ? $" {refusal}" : ""),
+            (FormationState.NotFormed, _) when _formation.FoundCluster != Guid.Empty =>
+                $"This member is no member of cluster {_formation.FoundCluster} yet. Have it join: ordo cluster add {MemberAddress.Of(Configured.PeerEndPoint)}",
+            (FormationState.Removed, _) =>
+                "This member was removed from the cluster, or another directory has its place. To have it join again, start it with an empty directory"
+                    + (_formation.Identity.Roster!.IsNamed ? $" and {_options.SettingPrefix}bootstrap off." : "."),
+            (FormationState.NotFormed, _) =>
+                $"No cluster is formed in this directory. Start every member once with {_options.SettingPrefix}bootstrap.",
+            (FormationState.OldCopy, _) =>
+                "The directory of this member is an older copy of the one it had, which had acknowledged more: it does not vote. Give it back its newest directory.",
+            _ =>
+                $"The directory of this member is empty, but cluster {_formation.FoundCluster} knows another one: it does not vote. Put its directory back, or, if that is lost: ordo cluster replace {Self}",
+        };
 
     private void PostQuietly(MemberInput input)
     {

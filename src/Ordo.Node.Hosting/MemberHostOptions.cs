@@ -10,14 +10,10 @@ public sealed record ConfiguredMember(int Id, DnsEndPoint PeerEndPoint, string A
 /// <summary>What a member needs to run on a machine.</summary>
 public sealed record MemberHostOptions : MemberSettings
 {
-    public MemberHostOptions()
-    {
-    }
+    public MemberHostOptions() { }
 
     public MemberHostOptions(MemberSettings settings)
-        : base(settings)
-    {
-    }
+        : base(settings) { }
 
     public required int Self { get; init; }
 
@@ -30,13 +26,19 @@ public sealed record MemberHostOptions : MemberSettings
     /// <summary>Whether a new directory may take part in forming a cluster (PROMISES 9).</summary>
     public bool Bootstrap { get; init; }
 
-    /// <summary>The name that stands for a new cluster together with the list of members; empty where they are to meet first.</summary>
+    /// <summary>
+    /// The name that stands for a new cluster together with the list of members; empty where they are to meet first.
+    /// </summary>
     public string ClusterName { get; init; } = "";
 
-    /// <summary>Gives the certificates as they are now, with which members speak TLS to each other; null when they do not.</summary>
+    /// <summary>
+    /// Gives the certificates as they are now, with which members speak TLS to each other; null when they do not.
+    /// </summary>
     public Func<MemberCertificates>? Certificates { get; init; }
 
-    /// <summary>Connects the member to what orders in the place of the members; null when they do that themselves.</summary>
+    /// <summary>
+    /// Connects the member to what orders in the place of the members; null when they do that themselves.
+    /// </summary>
     public Func<CarrierMember, ICarrier>? Carrier { get; init; }
 
     /// <summary>What stands before the name of a setting where its user writes it, for messages.</summary>

@@ -4,9 +4,13 @@ using Ordo.Ordering;
 
 namespace Ordo.Node.Hosting;
 
-/// <summary>What a member tells of itself: the instruments of its own meter. Every member's is named Ordo and has the tag member.</summary>
-/// <remarks>Counting costs a few stores, whoever listens. Listeners come at any time and on any thread, and wait for nobody. The names are
-/// an outer contract (docs/OPERATIONS.md): Prometheus sees <c>ordo.flush</c> in seconds as <c>ordo_flush_seconds_total</c>.</remarks>
+/// <summary>
+/// What a member tells of itself: the instruments of its own meter. Every member's is named Ordo and has the tag
+/// member.
+/// </summary>
+/// <remarks>Counting costs a few stores, whoever listens. Listeners come at any time and on any thread, and wait for
+/// nobody. The names are an outer contract (docs/OPERATIONS.md): Prometheus sees <c>ordo.flush</c> in seconds as
+/// <c>ordo_flush_seconds_total</c>.</remarks>
 public sealed class MemberMetrics : IDisposable
 {
     /// <summary>The name of the meter.</summary>
@@ -17,7 +21,25 @@ public sealed class MemberMetrics : IDisposable
     /// <summary>From the flush of a fast disk to one that costs the leader its place.</summary>
     private static readonly InstrumentAdvice<double> Seconds = new()
     {
-        HistogramBucketBoundaries = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
+        HistogramBucketBoundaries =
+        [
+            0.0001,
+            0.00025,
+            0.0005,
+            0.001,
+            0.0025,
+            0.005,
+            0.01,
+            0.025,
+            0.05,
+            0.1,
+            0.25,
+            0.5,
+            1,
+            2.5,
+            5,
+            10,
+        ],
     };
 
     private readonly Lock _lock = new();
@@ -42,10 +64,29 @@ public sealed class MemberMetrics : IDisposable
     {
         Meter = new Meter(MeterName, ProductVersion.Text, [new("member", member)]);
         _requestDuration = Meter.CreateHistogram(
-            "ordo.request.duration", "s", "How long commands and linearizable reads of clients took here, whichever way they came.", tags: null, Seconds);
-        _flushDuration = Meter.CreateHistogram("ordo.flush.duration", "s", "How long each flush of the log took.", tags: null, Seconds);
-        Meter.CreateObservableGauge("ordo.build.info", () => Labelled(1, "version", ProductVersion.Text), description: "Always 1; the label is the version of the program.");
-        Meter.CreateObservableGauge("ordo.running", () => Figures is null ? 0 : 1, description: "1 while the member takes part in its cluster.");
+            "ordo.request.duration",
+            "s",
+            "How long commands and linearizable reads of clients took here, whichever way they came.",
+            tags: null,
+            Seconds
+        );
+        _flushDuration = Meter.CreateHistogram(
+            "ordo.flush.duration",
+            "s",
+            "How long each flush of the log took.",
+            tags: null,
+            Seconds
+        );
+        Meter.CreateObservableGauge(
+            "ordo.build.info",
+            () => Labelled(1, "version", ProductVersion.Text),
+            description: "Always 1; the label is the version of the program."
+        );
+        Meter.CreateObservableGauge(
+            "ordo.running",
+            () => Figures is null ? 0 : 1,
+            description: "1 while the member takes part in its cluster."
+        );
         TellOrder();
         TellState();
         TellWork();
@@ -54,7 +95,9 @@ public sealed class MemberMetrics : IDisposable
     /// <summary>For whoever has more to tell of the same member.</summary>
     public Meter Meter { get; }
 
-    /// <summary>When the loop began to answer those of its newest turn: one look at the clock for all of them.</summary>
+    /// <summary>
+    /// When the loop began to answer those of its newest turn: one look at the clock for all of them.
+    /// </summary>
     internal Instant AnsweringAt { get; set; }
 
     internal MemberTraces Traces { get; } = new();
@@ -140,12 +183,18 @@ public sealed class MemberMetrics : IDisposable
     }
 
     internal void SnapshotSaved() => Interlocked.Increment(ref _snapshots);
+
     internal void DamageFound() => Interlocked.Increment(ref _repairs);
+
     internal void SnapshotLackedRoom() => Interlocked.Increment(ref _snapshotsWithoutRoom);
 
-    // Listeners are the program's, and may throw; the loop and the log's thread must not end by that. As a task that nobody waits for, a
-    // listener's exception goes to TaskScheduler.UnobservedTaskException.
-    private static void Record(Histogram<double> histogram, double value, params ReadOnlySpan<KeyValuePair<string, object?>> tags)
+    // Listeners are the program's, and may throw; the loop and the log's thread must not end by that. As a task that
+    // nobody waits for, a listener's exception goes to TaskScheduler.UnobservedTaskException.
+    private static void Record(
+        Histogram<double> histogram,
+        double value,
+        params ReadOnlySpan<KeyValuePair<string, object?>> tags
+    )
     {
         try
         {
@@ -162,29 +211,50 @@ public sealed class MemberMetrics : IDisposable
     private void TellOrder()
     {
         Gauge("ordo.term", "The current term.", now => now.Term);
-        Gauges("ordo.role", "1 for the role this member has.", now => Enum.GetValues<OrderRole>().Select(role => Labelled(role == now.Role ? 1 : 0, "role", ClusterView.NameOf(role))));
+        Gauges("ordo.role", "1 for the role this member has.", now =>
+            Enum.GetValues<OrderRole>()
+                .Select(role => Labelled(role == now.Role ? 1 : 0, "role", ClusterView.NameOf(role)))
+        );
         Gauge("ordo.leader", "The leader's id; 0 while none is known.", now => now.Leader);
-        Counter("ordo.leader.changes", "Leaders that this member has followed or been since it started.", now => now.Leaders);
+        Counter("ordo.leader.changes", "Leaders that this member has followed or been since it started.", now =>
+            now.Leaders
+        );
         Gauge("ordo.last_index", "The last entry of the log.", now => now.LastIndex);
         Gauge("ordo.flushed_index", "The last entry flushed here.", now => now.FlushedIndex);
         Gauge("ordo.commit_index", "The last entry known to be committed.", now => now.CommitIndex);
         Gauge("ordo.applied_index", "The last entry applied here.", now => now.AppliedIndex);
-        Gauges(
-            "ordo.lag.entries",
-            "Committed entries that a member has not applied, as far as it told.",
-            now => Volatile.Read(ref _others).Select(other => Labelled(Math.Max(0, now.CommitIndex - other.Applied), "member", $"{other.Member}")));
+        Gauges("ordo.lag.entries", "Committed entries that a member has not applied, as far as it told.", now =>
+            Volatile
+                .Read(ref _others)
+                .Select(other => Labelled(Math.Max(0, now.CommitIndex - other.Applied), "member", $"{other.Member}"))
+        );
     }
 
     private void TellState()
     {
-        Gauge("ordo.position", "The position of the state: how many commands were delivered ever.", now => now.Position);
+        Gauge("ordo.position", "The position of the state: how many commands were delivered ever.", now =>
+            now.Position
+        );
         Gauge("ordo.sequences", "How many sequences there are.", now => now.Sequences);
         Gauge("ordo.keys", "How many idempotency keys are kept; at 1000000 new ones are refused.", now => now.Keys);
-        Gauge("ordo.register.numbers", "How many numbers the registers hold; at 1000000 documents get none.", now => now.Numbers);
+        Gauge("ordo.register.numbers", "How many numbers the registers hold; at 1000000 documents get none.", now =>
+            now.Numbers
+        );
         Gauge("ordo.topics", "How many topics there are.", now => now.Topics);
-        Gauge("ordo.topic.bytes", "What all topics take together; beyond topics:maxBytes messages are refused.", now => now.TopicBytes, "By");
-        Counter("ordo.ids", "Ids given by the whole cluster, as this member has applied them since it started.", now => now.IdsGiven);
-        Counter("ordo.messages", "Messages published in the whole cluster, as this member has applied them since it started.", now => now.MessagesPublished);
+        Gauge(
+            "ordo.topic.bytes",
+            "What all topics take together; beyond topics:maxBytes messages are refused.",
+            now => now.TopicBytes,
+            "By"
+        );
+        Counter("ordo.ids", "Ids given by the whole cluster, as this member has applied them since it started.", now =>
+            now.IdsGiven
+        );
+        Counter(
+            "ordo.messages",
+            "Messages published in the whole cluster, as this member has applied them since it started.",
+            now => now.MessagesPublished
+        );
         Gauge("ordo.pending_commands", "Commands of clients that wait at this member.", now => now.PendingCommands);
         Gauge("ordo.disk.has_room", "0 while the disk is full.", now => now.DiskHasRoom ? 1 : 0);
     }
@@ -192,9 +262,24 @@ public sealed class MemberMetrics : IDisposable
     private void TellWork()
     {
         Counter("ordo.flushes", "Flushes of the log.", () => Interlocked.Read(ref _flushes));
-        Counter("ordo.flushed", "Bytes of log records that the flushes made durable.", () => Interlocked.Read(ref _flushedBytes), "By");
-        Meter.CreateObservableCounter("ordo.flush", () => Interlocked.Read(ref _flushMicroseconds) / MicrosecondsPerSecond, "s", "How long all flushes took together.");
-        Meter.CreateObservableGauge("ordo.flush.max", () => Interlocked.Read(ref _flushMaxMicroseconds) / MicrosecondsPerSecond, "s", "The longest flush.");
+        Counter(
+            "ordo.flushed",
+            "Bytes of log records that the flushes made durable.",
+            () => Interlocked.Read(ref _flushedBytes),
+            "By"
+        );
+        Meter.CreateObservableCounter(
+            "ordo.flush",
+            () => Interlocked.Read(ref _flushMicroseconds) / MicrosecondsPerSecond,
+            "s",
+            "How long all flushes took together."
+        );
+        Meter.CreateObservableGauge(
+            "ordo.flush.max",
+            () => Interlocked.Read(ref _flushMaxMicroseconds) / MicrosecondsPerSecond,
+            "s",
+            "The longest flush."
+        );
         Counter("ordo.turns", "Turns of the member's loop.", () => Interlocked.Read(ref _turns));
         Counter("ordo.inputs", "Inputs that the turns took in.", () => Interlocked.Read(ref _inputs));
         Counter("ordo.refused", "Requests refused because the inbox was full.", () => Interlocked.Read(ref _refused));
@@ -205,7 +290,8 @@ public sealed class MemberMetrics : IDisposable
         Counter("ordo.repairs", "Files found damaged while the member ran, and written anew.", () => Repairs);
     }
 
-    private void Counter(string name, string what, Func<long> value, string? unit = null) => Meter.CreateObservableCounter(name, value, unit, what);
+    private void Counter(string name, string what, Func<long> value, string? unit = null) =>
+        Meter.CreateObservableCounter(name, value, unit, what);
 
     // What the loop knows is told while the member takes part, and else not at all.
     private void Counter(string name, string what, Func<MemberFigures, long> value) =>
@@ -217,7 +303,9 @@ public sealed class MemberMetrics : IDisposable
     private void Gauges(string name, string what, Func<MemberFigures, IEnumerable<Measurement<long>>> values) =>
         Meter.CreateObservableGauge(name, () => Told(values), unit: null, what);
 
-    private IEnumerable<Measurement<long>> Told(Func<MemberFigures, IEnumerable<Measurement<long>>> values) => Figures is { } now ? values(now) : [];
+    private IEnumerable<Measurement<long>> Told(Func<MemberFigures, IEnumerable<Measurement<long>>> values) =>
+        Figures is { } now ? values(now) : [];
 
-    private static Measurement<long> Labelled(long value, string label, string text) => new(value, new KeyValuePair<string, object?>(label, text));
+    private static Measurement<long> Labelled(long value, string label, string text) =>
+        new(value, new KeyValuePair<string, object?>(label, text));
 }

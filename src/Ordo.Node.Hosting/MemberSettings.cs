@@ -24,11 +24,17 @@ public record MemberSettings
     /// <remarks>9 to 256 MiB, a multiple of 8. Default 16 MiB.</remarks>
     public int SegmentBytes { get; set; } = 16 * 1024 * 1024;
 
-    /// <summary>How many bytes all topics together may take (<c>topics:maxBytes</c>): what would be more is refused.</summary>
-    /// <remarks>1 MiB to 1 GiB. Default 256 MiB. They are in memory, twice for a moment while a member catches up by a snapshot.</remarks>
+    /// <summary>
+    /// How many bytes all topics together may take (<c>topics:maxBytes</c>): what would be more is refused.
+    /// </summary>
+    /// <remarks>
+    /// 1 MiB to 1 GiB. Default 256 MiB. They are in memory, twice for a moment while a member catches up by a snapshot.
+    /// </remarks>
     public long TopicRoom { get; set; } = 256L * 1024 * 1024;
 
-    /// <summary>The most commands, and the most reads, that wait for their outcome at once (<c>requests:maxPending</c>).</summary>
+    /// <summary>
+    /// The most commands, and the most reads, that wait for their outcome at once (<c>requests:maxPending</c>).
+    /// </summary>
     /// <remarks>1 to 65 536. Default 16 384.</remarks>
     public int MaxPending { get; set; } = 16_384;
 }

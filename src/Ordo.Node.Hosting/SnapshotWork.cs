@@ -11,7 +11,8 @@ internal sealed partial class SnapshotWork(
     Action<MemberInput> report,
     Action<Exception> failed,
     ILogger log,
-    CancellationToken stop)
+    CancellationToken stop
+)
 {
     private readonly JobQueue _writing = new();
     private readonly JobQueue _reading = new();
@@ -59,7 +60,9 @@ internal sealed partial class SnapshotWork(
                 metrics.SnapshotSaved();
                 NoteRoom(lacks: false);
                 break;
-            case SnapshotInstalledInput: NoteRoom(lacks: false); break;
+            case SnapshotInstalledInput:
+                NoteRoom(lacks: false);
+                break;
             case DamageInput damage:
                 metrics.DamageFound();
                 LogDamage(damage.Finding);
@@ -87,14 +90,24 @@ internal sealed partial class SnapshotWork(
         _lacksRoom = lacks;
     }
 
-    [LoggerMessage(EventId = 24, Level = LogLevel.Warning, Message =
-        "{Finding} Nothing is lost: the member has it in memory, writes a new snapshot, and lets the damaged file go. Look at the disk if this comes again.")]
+    [LoggerMessage(
+        EventId = 24,
+        Level = LogLevel.Warning,
+        Message = "{Finding} Nothing is lost: the member has it in memory, writes a new snapshot, and lets the damaged file go. Look at the disk if this comes again."
+    )]
     private partial void LogDamage(string finding);
 
-    [LoggerMessage(EventId = 20, Level = LogLevel.Warning, Message =
-        "The disk has no room for a snapshot: the log grows until there is. Free space.")]
+    [LoggerMessage(
+        EventId = 20,
+        Level = LogLevel.Warning,
+        Message = "The disk has no room for a snapshot: the log grows until there is. Free space."
+    )]
     private partial void LogLacksRoom();
 
-    [LoggerMessage(EventId = 21, Level = LogLevel.Information, Message = "There is room for snapshots again: one was written.")]
+    [LoggerMessage(
+        EventId = 21,
+        Level = LogLevel.Information,
+        Message = "There is room for snapshots again: one was written."
+    )]
     private partial void LogHasRoom();
 }

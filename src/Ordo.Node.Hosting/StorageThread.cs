@@ -12,7 +12,13 @@ internal sealed class StorageThread : IDisposable
     private readonly Thread _thread;
     private long _flushBegan;
 
-    public StorageThread(MemberStorage storage, MemberMetrics metrics, string name, Action<MemberInput> report, Action<Exception> failed)
+    public StorageThread(
+        MemberStorage storage,
+        MemberMetrics metrics,
+        string name,
+        Action<MemberInput> report,
+        Action<Exception> failed
+    )
     {
         _duties = new LogDuties(storage, input =>
         {
@@ -29,6 +35,7 @@ internal sealed class StorageThread : IDisposable
     }
 
     public void Write(LogRecord record) => _jobs.Add(new LogJob(record, default));
+
     public void ReleaseUpTo(LogIndex snapshot) => _jobs.Add(new LogJob(Write: null, snapshot));
 
     /// <summary>Lets what was given be written, and ends.</summary>

@@ -1,6 +1,8 @@
 namespace Ordo.Node.Hosting;
 
-/// <summary>When it is time to say that a table fills: once at 80 %, and again only after half of it was free.</summary>
+/// <summary>
+/// When it is time to say that a table fills: once at 80 %, and again only after half of it was free.
+/// </summary>
 internal sealed class TableWatch(int room)
 {
     private bool _told;

@@ -4,17 +4,19 @@ using Ordo.State;
 namespace Ordo.Node.Hosting;
 
 /// <summary>Tells how long a command took, before its caller hears of the outcome.</summary>
-internal sealed class TimedCommand(ICommandCaller caller, string operation, Instant askedAt, MemberMetrics metrics) : ICommandCaller
+internal sealed class TimedCommand(ICommandCaller caller, string operation, Instant askedAt, MemberMetrics metrics)
+    : ICommandCaller
 {
     private const string Refused = "refused";
 
     /// <summary>What a command does, in the words of metrics and traces.</summary>
-    public static string OperationOf(Command command) => command switch
-    {
-        NextCommand => "next",
-        PublishCommand => "publish",
-        _ => "change",
-    };
+    public static string OperationOf(Command command) =>
+        command switch
+        {
+            NextCommand => "next",
+            PublishCommand => "publish",
+            _ => "change",
+        };
 
     public void Done(in CommandResult result)
     {
@@ -29,12 +31,13 @@ internal sealed class TimedCommand(ICommandCaller caller, string operation, Inst
     }
 
     /// <summary>As docs/GUARANTEES.md names the kinds of failure.</summary>
-    public static string ErrorOf(in Failure failure) => failure.Kind switch
-    {
-        FailureKind.NotDone => "not-done",
-        FailureKind.Refused => Refused,
-        _ => "unknown",
-    };
+    public static string ErrorOf(in Failure failure) =>
+        failure.Kind switch
+        {
+            FailureKind.NotDone => "not-done",
+            FailureKind.Refused => Refused,
+            _ => "unknown",
+        };
 }
 
 /// <summary>The same for a linearizable read.</summary>

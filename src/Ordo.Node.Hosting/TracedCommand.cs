@@ -47,9 +47,19 @@ internal sealed class MemberTraces
     }
 }
 
-/// <summary>Tells the trace of its caller how a command went: it waited for the loop, was ordered and flushed, and applied.</summary>
-/// <remarks>All spans are made when it is over, of times that were noted, so that a command without a trace costs nothing.</remarks>
-internal sealed class TracedCommand(ICommandCaller caller, string operation, ActivityContext parent, int member, MemberTraces traces) : ICommandCaller
+/// <summary>
+/// Tells the trace of its caller how a command went: it waited for the loop, was ordered and flushed, and applied.
+/// </summary>
+/// <remarks>
+/// All spans are made when it is over, of times that were noted, so that a command without a trace costs nothing.
+/// </remarks>
+internal sealed class TracedCommand(
+    ICommandCaller caller,
+    string operation,
+    ActivityContext parent,
+    int member,
+    MemberTraces traces
+) : ICommandCaller
 {
     private readonly Instant _askedAt = TurnClock.Now;
     private Instant _takenAt = Instant.Forever;
@@ -90,7 +100,12 @@ internal sealed class TracedCommand(ICommandCaller caller, string operation, Act
     {
         var wall = DateTimeOffset.UtcNow;
         var kind = parent.IsRemote ? ActivityKind.Server : ActivityKind.Internal;
-        using var command = MemberTraces.Source.StartActivity($"ordo.{operation}", kind, parent, startTime: At(_askedAt));
+        using var command = MemberTraces.Source.StartActivity(
+            $"ordo.{operation}",
+            kind,
+            parent,
+            startTime: At(_askedAt)
+        );
         if (command is null)
         {
             return;
@@ -101,7 +116,14 @@ internal sealed class TracedCommand(ICommandCaller caller, string operation, Act
         var takenAt = Instant.Min(_takenAt, now);
         var appliedAt = Instant.Max(takenAt, Instant.Min(traces.TurnAt, now));
         Add("ordo.queue", _askedAt, takenAt);
-        using (var order = MemberTraces.Source.StartActivity("ordo.order", ActivityKind.Internal, command.Context, startTime: At(takenAt)))
+        using (
+            var order = MemberTraces.Source.StartActivity(
+                "ordo.order",
+                ActivityKind.Internal,
+                command.Context,
+                startTime: At(takenAt)
+            )
+        )
         {
             traces.FlushesSince(takenAt).ForEach(flush => Add("ordo.flush", flush.Began, flush.Ended));
             order?.SetEndTime(At(appliedAt).UtcDateTime);
@@ -114,7 +136,12 @@ internal sealed class TracedCommand(ICommandCaller caller, string operation, Act
 
         void Add(string name, Instant began, Instant ended)
         {
-            using var span = MemberTraces.Source.StartActivity(name, ActivityKind.Internal, parentContext: default, startTime: At(began));
+            using var span = MemberTraces.Source.StartActivity(
+                name,
+                ActivityKind.Internal,
+                parentContext: default,
+                startTime: At(began)
+            );
             span?.SetEndTime(At(ended).UtcDateTime);
         }
     }

@@ -3,7 +3,9 @@ using Ordo.Machine;
 
 namespace Ordo.Node.Hosting;
 
-/// <summary>The system's clocks. A given one takes the place of the wall clock, and the cluster gets older by it.</summary>
+/// <summary>
+/// The system's clocks. A given one takes the place of the wall clock, and the cluster gets older by it.
+/// </summary>
 internal sealed class TurnClock(TimeProvider? given)
 {
     /// <summary>The monotonic clock of all time-outs.</summary>
@@ -12,6 +14,8 @@ internal sealed class TurnClock(TimeProvider? given)
     public TurnTime Read()
     {
         var unixMs = Math.Max(0, (given ?? TimeProvider.System).GetUtcNow().ToUnixTimeMilliseconds());
-        return given is null ? new TurnTime(Now, unixMs) : new TurnTime(Now, unixMs) { Aging = new Instant(unixMs * 1000) };
+        return given is null
+            ? new TurnTime(Now, unixMs)
+            : new TurnTime(Now, unixMs) { Aging = new Instant(unixMs * 1000) };
     }
 }

@@ -3,7 +3,9 @@ using Ordo.State;
 
 namespace Ordo.Node.Hosting;
 
-/// <summary>Reads that found nothing yet. They run again when a command has changed what they wait for; only the loop uses it.</summary>
+/// <summary>
+/// Reads that found nothing yet. They run again when a command has changed what they wait for; only the loop uses it.
+/// </summary>
 internal sealed class WaitingReads
 {
     private readonly Dictionary<string, List<IWaitingRead>> _byName = [];
@@ -21,7 +23,9 @@ internal sealed class WaitingReads
         reads.Add(read);
     }
 
-    /// <summary>Runs those whose time may have come; all, when the state is another one since a snapshot was installed.</summary>
+    /// <summary>
+    /// Runs those whose time may have come; all, when the state is another one since a snapshot was installed.
+    /// </summary>
     public void Run(OrdoState state)
     {
         if (_byName.Count > 0 && !ReferenceEquals(state, _state))
@@ -61,7 +65,8 @@ internal interface IWaitingRead : IReadCaller
 
 /// <summary>A read that is run until it finds something.</summary>
 internal sealed class WaitingTask<T>(string name, Func<OrdoState, T?> read, WaitingReads waiting)
-    : TaskCompletionSource<ReadOutcome<T>>(TaskCreationOptions.RunContinuationsAsynchronously), IWaitingRead
+    : TaskCompletionSource<ReadOutcome<T>>(TaskCreationOptions.RunContinuationsAsynchronously),
+        IWaitingRead
     where T : class
 {
     public bool IsOver => Task.IsCompleted;

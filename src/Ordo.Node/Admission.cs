@@ -5,12 +5,16 @@ using Ordo.State;
 
 namespace Ordo.Node;
 
-/// <summary>What a leader has put into its log of each origin's commands: each once, and none before a missing one.</summary>
-/// <remarks>It opens when the leader has applied the first entry of its own term: then its state covers all that earlier leaders
-/// ordered. The state machine makes sure of the same by itself (PROMISES 12); this only keeps needless entries out of the log.</remarks>
+/// <summary>
+/// What a leader has put into its log of each origin's commands: each once, and none before a missing one.
+/// </summary>
+/// <remarks>It opens when the leader has applied the first entry of its own term: then its state covers all that
+/// earlier leaders ordered. The state machine makes sure of the same by itself (PROMISES 12); this only keeps needless
+/// entries out of the log.</remarks>
 internal sealed class Admission
 {
-    private const string Malformed = "The leader cannot read this member's commands. See that all members run the same version, and restart this one.";
+    private const string Malformed =
+        "The leader cannot read this member's commands. See that all members run the same version, and restart this one.";
 
     private readonly (ulong Boot, ulong Number)[] _admitted = new (ulong, ulong)[MemberId.Max + 1];
     private Term _openIn;
@@ -28,8 +32,16 @@ internal sealed class Admission
         }
     }
 
-    /// <summary>Puts commands into the log, with the cluster's age (PROMISES 4). Gives a refusal to send back, or null.</summary>
-    public ForwardRefused? Admit(RaftMachine order, MemberId origin, ForwardedCommands forwarded, long ageMs, string? refusal)
+    /// <summary>
+    /// Puts commands into the log, with the cluster's age (PROMISES 4). Gives a refusal to send back, or null.
+    /// </summary>
+    public ForwardRefused? Admit(
+        RaftMachine order,
+        MemberId origin,
+        ForwardedCommands forwarded,
+        long ageMs,
+        string? refusal
+    )
     {
         ref var admitted = ref _admitted[origin.Value];
         if (forwarded.Boot < admitted.Boot)
@@ -46,13 +58,22 @@ internal sealed class Admission
         for (var skip = expected - forwarded.First; skip < (ulong)forwarded.Commands.Count; skip++)
         {
             var command = forwarded.Commands[(int)skip];
-            if (!CommandCodec.IsCommandOf(new Origin(origin.Number, forwarded.Boot, forwarded.First + skip), command.Span, out var isNews))
+            if (
+                !CommandCodec.IsCommandOf(
+                    new Origin(origin.Number, forwarded.Boot, forwarded.First + skip),
+                    command.Span,
+                    out var isNews
+                )
+            )
             {
                 return new ForwardRefused(forwarded.Boot, forwarded.First + skip, Missing: false, Malformed); // It must never reach the log.
             }
 
             var older = ageMs > _ageMs; // A thousand times a second at most: the others carry no time.
-            if (refusal is not null || !order.TrySubmit(origin, older ? CommandCodec.WithTime(command.Span, ageMs) : command, isNews))
+            if (
+                refusal is not null
+                || !order.TrySubmit(origin, older ? CommandCodec.WithTime(command.Span, ageMs) : command, isNews)
+            )
             {
                 return new ForwardRefused(forwarded.Boot, forwarded.First + skip, Missing: false, refusal);
             }

@@ -4,7 +4,9 @@ using Ordo.State;
 
 namespace Ordo.Node;
 
-/// <summary>A backup: the state at one position as an image, with a mark and the cluster's id before it and a CRC-32C behind.</summary>
+/// <summary>
+/// A backup: the state at one position as an image, with a mark and the cluster's id before it and a CRC-32C behind.
+/// </summary>
 public static class BackupFile
 {
     private const int HeadBytes = 8 + 16;
@@ -66,7 +68,9 @@ public static class BackupFile
         }
 
         Span<byte> end = stackalloc byte[ChecksumBytes];
-        return file.ReadAtLeast(end, ChecksumBytes, throwOnEndOfStream: false) == ChecksumBytes && BinaryPrimitives.ReadUInt32LittleEndian(end) == checksum
+        return
+            file.ReadAtLeast(end, ChecksumBytes, throwOnEndOfStream: false) == ChecksumBytes
+            && BinaryPrimitives.ReadUInt32LittleEndian(end) == checksum
             ? new Guid(head[Mark.Length..], bigEndian: true)
             : throw new InvalidDataException("The backup is cut off or damaged. Take another one.");
     }

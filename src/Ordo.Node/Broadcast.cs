@@ -6,22 +6,28 @@ using Ordo.State;
 
 namespace Ordo.Node;
 
-/// <summary>One order for the commands of all members: they go in on any of them, and come out on all in the same order, once.</summary>
+/// <summary>
+/// One order for the commands of all members: they go in on any of them, and come out on all in the same order, once.
+/// </summary>
 /// <remarks>
-/// <para>A <see cref="Member"/> submits commands, applies what is delivered, and has reads wait for a barrier. Who leads, how commands
-/// get there, and which connections there are, is known here only.</para>
-/// <para>The way of one command: <see cref="Submit"/> → <see cref="OriginQueue"/> numbers it → the leader's <see cref="Admission"/> puts it
-/// into the log once → it is delivered on every member → the one whose number it carries answers. PROMISES 4, 12 and 15 are kept here
-/// and in the types named.</para>
+/// <para>A <see cref="Member"/> submits commands, applies what is delivered, and has reads wait for a barrier. Who
+/// leads, how commands get there, and which connections there are, is known here only.</para>
+/// <para>The way of one command: <see cref="Submit"/> → <see cref="OriginQueue"/> numbers it → the leader's
+/// <see cref="Admission"/> puts it into the log once → it is delivered on every member → the one whose number it
+/// carries answers. PROMISES 4, 12 and 15 are kept here and in the types named.</para>
 /// </remarks>
 internal sealed class Broadcast
 {
-    /// <summary>The most messages of commands that gather. More are dropped while a new leader gets ready; else all go now.</summary>
+    /// <summary>
+    /// The most messages of commands that gather. More are dropped while a new leader gets ready; else all go now.
+    /// </summary>
     private const int MaxGathered = 128;
 
-    private const string LeadersDiskFull = "The disk of the leader is full, and another member takes over. Retry after a moment.";
+    private const string LeadersDiskFull =
+        "The disk of the leader is full, and another member takes over. Retry after a moment.";
     private const string DiskIsSilent = "The disk of this member does not answer. Send the request to another member.";
-    private const string DiskFull = "The disk of this member is full. Free space, or send the request to another member.";
+    private const string DiskFull =
+        "The disk of this member is full. Free space, or send the request to another member.";
 
     private readonly MemberId _self;
     private readonly ulong _boot;
@@ -55,12 +61,13 @@ internal sealed class Broadcast
     public RaftMachine Raft { get; }
 
     /// <summary>What this member does in its term.</summary>
-    public OrderRole Role => Raft.Role switch
-    {
-        RaftRole.Leader => OrderRole.Leader,
-        RaftRole.Follower => OrderRole.Follower,
-        _ => OrderRole.Candidate,
-    };
+    public OrderRole Role =>
+        Raft.Role switch
+        {
+            RaftRole.Leader => OrderRole.Leader,
+            RaftRole.Follower => OrderRole.Follower,
+            _ => OrderRole.Candidate,
+        };
 
     public int PendingCommands => _commands.Count;
 
@@ -69,7 +76,9 @@ internal sealed class Broadcast
     /// <summary>Counts the leaders that this member has followed or been.</summary>
     public long Leaders { get; private set; }
 
-    /// <summary>Whether others wait to hear how this member stands: it leads since now, follows somebody else, or knows the age.</summary>
+    /// <summary>
+    /// Whether others wait to hear how this member stands: it leads since now, follows somebody else, or knows the age.
+    /// </summary>
     public bool HasNews { get; set; }
 
     /// <summary>Whether nobody waits for this member: no client of its own, and no follower that it leads.</summary>
@@ -78,7 +87,9 @@ internal sealed class Broadcast
     /// <summary>Whether nothing new is delivered: other members have the news.</summary>
     public bool IsCutOff => Raft.Leader.IsNone || !_hasRoom || DiskHangs;
 
-    /// <summary>Whether a flush takes so long that another leader is at work by now: clients are better off there (PROMISES 9a).</summary>
+    /// <summary>
+    /// Whether a flush takes so long that another leader is at work by now: clients are better off there (PROMISES 9a).
+    /// </summary>
     public bool DiskHangs => _hasRoom && !IsAlone && Now - _flushSince >= _hangsAfter;
 
     private Instant Now => _time.Now;
@@ -88,7 +99,9 @@ internal sealed class Broadcast
     /// <summary>Whether no other member could lead.</summary>
     private bool IsAlone => Raft.Voters.Count == 1 && Raft.Voters[0] == _self;
 
-    /// <summary>Whether this member leads, has applied all that was ordered before, and knows the age by which keys end.</summary>
+    /// <summary>
+    /// Whether this member leads, has applied all that was ordered before, and knows the age by which keys end.
+    /// </summary>
     public bool MayOrder => Leads && _admission.IsOpen(Raft.Term) && _age.ReachedMs > 0;
 
     private bool TakesCommands => MayOrder && Raft.AcceptsCommands && _hasRoom;
@@ -101,7 +114,10 @@ internal sealed class Broadcast
     }
 
     /// <summary>Why no command is taken; null when one is.</summary>
-    public string? Refuses() => !_hasRoom ? DiskFull : DiskHangs ? DiskIsSilent : null;
+    public string? Refuses() =>
+        !_hasRoom ? DiskFull
+        : DiskHangs ? DiskIsSilent
+        : null;
 
     /// <summary>Takes a command of a client; gives why not.</summary>
     public Failure? Submit(SubmitInput submit) => _commands.Add(submit);
@@ -114,10 +130,13 @@ internal sealed class Broadcast
         return Raft.TryChange(_self, command.ToArray());
     }
 
-    /// <summary>Takes a read, to be run when everything is applied that was acknowledged before it came; gives why not.</summary>
+    /// <summary>
+    /// Takes a read, to be run when everything is applied that was acknowledged before it came; gives why not.
+    /// </summary>
     public Failure? Read(ReadInput read) =>
         DiskHangs ? new Failure(FailureKind.NotDone, DiskIsSilent)
-        : !_reads.TryAdd(read) ? new Failure(FailureKind.NotDone, "Busy: too many reads wait at this member. Retry after a moment.")
+        : !_reads.TryAdd(read)
+            ? new Failure(FailureKind.NotDone, "Busy: too many reads wait at this member. Retry after a moment.")
         : null;
 
     /// <summary>Takes what another member says of the order, or of commands on their way.</summary>
@@ -125,9 +144,15 @@ internal sealed class Broadcast
     {
         switch (message)
         {
-            case OrderMessage order: Raft.Receive(from, order, Now); break;
-            case ForwardedCommands forwarded: TakeForwarded(from, forwarded); break;
-            case ForwardRefused refused: _commands.Refused(refused); break;
+            case OrderMessage order:
+                Raft.Receive(from, order, Now);
+                break;
+            case ForwardedCommands forwarded:
+                TakeForwarded(from, forwarded);
+                break;
+            case ForwardRefused refused:
+                _commands.Refused(refused);
+                break;
         }
     }
 
@@ -162,7 +187,9 @@ internal sealed class Broadcast
     /// <summary>Hands leadership to a member, or to the one that suits best, if this one leads.</summary>
     public void Transfer(MemberId to = default) => Raft.Transfer(to, Now);
 
-    /// <summary>A snapshot of the leader is durable. False: more was delivered meanwhile, so that it must not become the state.</summary>
+    /// <summary>
+    /// A snapshot of the leader is durable. False: more was delivered meanwhile, so that it must not become the state.
+    /// </summary>
     public bool Installed(SnapshotInstalledInput installed, Membership members, MemberEffects effects)
     {
         if (!Raft.SnapshotInstalled(installed.Index, installed.Term, members))
@@ -203,7 +230,10 @@ internal sealed class Broadcast
         return collected;
     }
 
-    /// <summary>The first entry of a term is applied: its leader may order commands, since it knows all that were ordered before.</summary>
+    /// <summary>
+    /// The first entry of a term is applied: its leader may order commands, since it knows all that were ordered
+    /// before.
+    /// </summary>
     public void Opened(Term term, OrdoState state)
     {
         if (Leads && term == Raft.Term)
@@ -224,8 +254,12 @@ internal sealed class Broadcast
 
         switch (applied.Outcome)
         {
-            case ApplyOutcome.Applied: _commands.Complete(applied.Origin.Number, applied.Result, Now, effects); break;
-            case ApplyOutcome.OriginGap: _commands.SendAgain(); break;
+            case ApplyOutcome.Applied:
+                _commands.Complete(applied.Origin.Number, applied.Result, Now, effects);
+                break;
+            case ApplyOutcome.OriginGap:
+                _commands.SendAgain();
+                break;
         }
     }
 
@@ -320,7 +354,10 @@ internal sealed class Broadcast
 
         foreach (var (from, forwarded) in _gathered)
         {
-            if (_admission.Admit(Raft, from, forwarded, _age.ReachedMs, _hasRoom ? null : LeadersDiskFull) is { } refused)
+            if (
+                _admission.Admit(Raft, from, forwarded, _age.ReachedMs, _hasRoom ? null : LeadersDiskFull) is
+                { } refused
+            )
             {
                 effects.Messages.Add((from, refused));
             }

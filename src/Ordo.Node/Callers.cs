@@ -11,13 +11,17 @@ public enum FailureKind
     /// <summary>It was submitted and its outcome was not seen in time: it may take effect, now or later.</summary>
     Unknown,
 
-    /// <summary>It asks for what cannot be: it has no effect, and will have none when it is repeated as things are.</summary>
+    /// <summary>
+    /// It asks for what cannot be: it has no effect, and will have none when it is repeated as things are.
+    /// </summary>
     Refused,
 }
 
 public readonly record struct Failure(FailureKind Kind, string Reason);
 
-/// <summary>Who waits for the result of a command. Called exactly once, from the member's loop: it hands over and returns.</summary>
+/// <summary>
+/// Who waits for the result of a command. Called exactly once, from the member's loop: it hands over and returns.
+/// </summary>
 public interface ICommandCaller
 {
     /// <summary>The command was ordered, and this member's state has applied it.</summary>

@@ -4,14 +4,17 @@ using Ordo.Ordering.Raft;
 namespace Ordo.Node;
 
 /// <summary>The age of the cluster in milliseconds, by which keys and sessions end (PROMISES 4).</summary>
-/// <remarks>Each member has a belief of the age, which grows with its monotonic clock and which it tells with its status. The leader
-/// orders what a majority believes to be reached: one clock, wrong by any amount, changes nothing. A belief starts from the last note
-/// and the wall clock; from the first word of a leader on it is the leader's, so that a start with a wrong clock leaves nothing
-/// behind. A new cluster's age is its wall clocks' unix time: people can read times of expiry, and nothing depends on that. Where a
-/// member may come late, a new one cannot know whether the cluster has an age: it says none, and the first leader's clock begins.</remarks>
+/// <remarks>Each member has a belief of the age, which grows with its monotonic clock and which it tells with its
+/// status. The leader orders what a majority believes to be reached: one clock, wrong by any amount, changes nothing. A
+/// belief starts from the last note and the wall clock; from the first word of a leader on it is the leader's, so that
+/// a start with a wrong clock leaves nothing behind. A new cluster's age is its wall clocks' unix time: people can read
+/// times of expiry, and nothing depends on that. Where a member may come late, a new one cannot know whether the
+/// cluster has an age: it says none, and the first leader's clock begins.</remarks>
 internal sealed class ClusterAge
 {
-    /// <summary>How long a new leader waits for everybody's word when all beliefs rest on wall clocks alone: a short election.</summary>
+    /// <summary>
+    /// How long a new leader waits for everybody's word when all beliefs rest on wall clocks alone: a short election.
+    /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
     private const long NoteEveryMs = 1000;
 
@@ -50,7 +53,9 @@ internal sealed class ClusterAge
 
     public AgeWord ToTell(TurnTime time, bool leads) => leads ? new AgeWord(ReachedMs, _settled) : Word(time);
 
-    /// <summary>Takes what another member tells; the first word of a leader that has settled the age is taken over.</summary>
+    /// <summary>
+    /// Takes what another member tells; the first word of a leader that has settled the age is taken over.
+    /// </summary>
     public void Hear(MemberId from, AgeWord word, bool leads, TurnTime time)
     {
         _heard = true;
@@ -65,7 +70,9 @@ internal sealed class ClusterAge
         }
     }
 
-    /// <summary>Looks how far a majority is. This member leads and has applied what earlier leaders ordered, up to an age.</summary>
+    /// <summary>
+    /// Looks how far a majority is. This member leads and has applied what earlier leaders ordered, up to an age.
+    /// </summary>
     public void Lead(long appliedMs, VoterSet voters, TurnTime time)
     {
         if (_settled && !_heard && voters.Count > 1)
@@ -88,11 +95,16 @@ internal sealed class ClusterAge
         var waits = time.Now - _leadsSince < Patience;
         if (_isNamed && !_settled && reached == 0 && (appliedMs == 0 || !waits))
         {
-            // New members have no word. Without any age nothing is there that could end; else things live longer by the time since.
+            // New members have no word. Without any age nothing is there that could end; else things live longer by the
+            // time since.
             (reached, waits) = (appliedMs == 0 ? Belief(time) : appliedMs, false);
         }
 
-        if (!_settled && reached > 0 && (!waits || words.Count(word => word.IsConfirmed) >= voters.Majority || words.All(word => word.AgeMs > 0)))
+        if (
+            !_settled
+            && reached > 0
+            && (!waits || words.Count(word => word.IsConfirmed) >= voters.Majority || words.All(word => word.AgeMs > 0))
+        )
         {
             reached = Math.Max(reached, appliedMs);
             Settle(reached, time);
@@ -102,7 +114,9 @@ internal sealed class ClusterAge
         ReachedMs = _settled ? Math.Max(ReachedMs, reached) : 0;
     }
 
-    /// <summary>What to write with the next record: what a leader has confirmed, and not anew within a second.</summary>
+    /// <summary>
+    /// What to write with the next record: what a leader has confirmed, and not anew within a second.
+    /// </summary>
     public AgeNote Note(TurnTime time)
     {
         var age = Belief(time);
@@ -114,14 +128,18 @@ internal sealed class ClusterAge
         return _note;
     }
 
-    private AgeWord Word(TurnTime time) => new(_isNamed && !_confirmed && _note.AgeMs == 0 ? 0 : Belief(time), _confirmed);
+    private AgeWord Word(TurnTime time) =>
+        new(_isNamed && !_confirmed && _note.AgeMs == 0 ? 0 : Belief(time), _confirmed);
 
     private long Belief(TurnTime time) => _belief + (long)(time.Aging - _since).TotalMilliseconds;
 
-    private void Settle(long ageMs, TurnTime time) => (_belief, _since, _settled, _confirmed) = (ageMs, time.Aging, true, true);
+    private void Settle(long ageMs, TurnTime time) =>
+        (_belief, _since, _settled, _confirmed) = (ageMs, time.Aging, true, true);
 }
 
-/// <summary>What a member says of the cluster's age, and whether a leader has confirmed it since the member started.</summary>
+/// <summary>
+/// What a member says of the cluster's age, and whether a leader has confirmed it since the member started.
+/// </summary>
 public readonly record struct AgeWord(long AgeMs, bool IsConfirmed);
 
 /// <summary>The cluster's age, and what this member's wall clock showed at that moment.</summary>

@@ -23,16 +23,32 @@ public sealed record DirectoryIdentity(MemberId Member, Guid Mark, Roster? Roste
 /// <summary>What two members tell each other first on every connection.</summary>
 /// <param name="To">Nobody, when it is asked who is there.</param>
 /// <param name="Level">The highest feature level that the greeting member knows (PROMISES 22).</param>
-/// <param name="Remembered">The greeted member's newest start and flushed record, as far as known; null until the log is read.</param>
+/// <param name="Remembered">
+/// The greeted member's newest start and flushed record, as far as known; null until the log is read.
+/// </param>
 /// <param name="Peers">Where the greeting member says that others reach it.</param>
 /// <param name="Api">Where clients do.</param>
 /// <param name="IsSecure">Whether it speaks TLS to members that do.</param>
 /// <param name="Program">The version of the program that it runs.</param>
 /// <param name="IsDamaged">Whether its directory has lost something, so that it asks to go on with a new one.</param>
 public sealed record Hello(
-    MemberId From, MemberId To, Guid Mark, Roster? Roster, Incarnation? Remembered = null, bool IsOldCopy = false, int Level = FeatureLevel.Known, string Peers = "", string Api = "", bool IsSecure = false, bool IsDamaged = false, string Program = "");
+    MemberId From,
+    MemberId To,
+    Guid Mark,
+    Roster? Roster,
+    Incarnation? Remembered = null,
+    bool IsOldCopy = false,
+    int Level = FeatureLevel.Known,
+    string Peers = "",
+    string Api = "",
+    bool IsSecure = false,
+    bool IsDamaged = false,
+    string Program = ""
+);
 
-/// <summary>Why a connection to a peer is of no use; <paramref name="Passes"/>: nothing is wrong with the peer.</summary>
+/// <summary>
+/// Why a connection to a peer is of no use; <paramref name="Passes"/>: nothing is wrong with the peer.
+/// </summary>
 /// <param name="IsForLeader">The leader is to hear of it: the peer comes with a new directory, or asks for one.</param>
 public sealed record Refusal(string Reason, bool Passes = false, bool IsForLeader = false);
 
@@ -44,34 +60,47 @@ public enum FormationState
     /// <summary>It waits for all configured members to be there, all of them new.</summary>
     Forming,
 
-    /// <summary>Its directory is new, and nobody said that a cluster is to be formed, or that it belongs to one.</summary>
+    /// <summary>
+    /// Its directory is new, and nobody said that a cluster is to be formed, or that it belongs to one.
+    /// </summary>
     NotFormed,
 
-    /// <summary>Its directory is new, but the cluster knows another one: what it acknowledged is lost (PROMISES 9).</summary>
+    /// <summary>
+    /// Its directory is new, but the cluster knows another one: what it acknowledged is lost (PROMISES 9).
+    /// </summary>
     Emptied,
 
-    /// <summary>Its directory is an older copy of what it had: part of what it acknowledged is lost (PROMISES 9).</summary>
+    /// <summary>
+    /// Its directory is an older copy of what it had: part of what it acknowledged is lost (PROMISES 9).
+    /// </summary>
     OldCopy,
 
     /// <summary>Part of what its directory held is lost: it asks the others to go on without that.</summary>
     Damaged,
 
-    /// <summary>The cluster goes on without its directory and awaits another one: it may set this one aside, and begin anew.</summary>
+    /// <summary>
+    /// The cluster goes on without its directory and awaits another one: it may set this one aside, and begin anew.
+    /// </summary>
     Replaced,
 
     /// <summary>The cluster goes on without it, or with another directory in its place.</summary>
     Removed,
 }
 
-/// <summary>Forms a cluster once, and keeps a member whose directory was emptied or is an old copy from voting (PROMISES 9).</summary>
-/// <remarks>Every directory gets a random mark when it is made. The member with the lowest number forms the cluster when
-/// it has met all the others, all new, and notes their marks: a new directory with another mark was emptied or replaced, and takes part
-/// once the cluster has ordered that it does. Members tell each other the newest roster they have applied.
-/// An older copy has the right mark; the others know it by what they remember of the member's starts and records (after
-/// the crash vectors of Michael et al., "Recovering Shared Objects Without Stable Storage", DISC 2017).</remarks>
+/// <summary>
+/// Forms a cluster once, and keeps a member whose directory was emptied or is an old copy from voting (PROMISES 9).
+/// </summary>
+/// <remarks>Every directory gets a random mark when it is made. The member with the lowest number forms the cluster
+/// when it has met all the others, all new, and notes their marks: a new directory with another mark was emptied or
+/// replaced, and takes part once the cluster has ordered that it does. Members tell each other the newest roster they
+/// have applied. An older copy has the right mark; the others know it by what they remember of the member's starts and
+/// records (after the crash vectors of Michael et al., "Recovering Shared Objects Without Stable Storage", DISC
+/// 2017).</remarks>
 public sealed class Formation
 {
-    /// <summary>How many starts a directory remembers; who was away for more of them cannot tell an older copy.</summary>
+    /// <summary>
+    /// How many starts a directory remembers; who was away for more of them cannot tell an older copy.
+    /// </summary>
     private const int MaxStarts = 1000;
 
     private readonly IReadOnlyList<MemberId> _members;
@@ -79,10 +108,18 @@ public sealed class Formation
     private readonly bool _isSecure;
     private readonly Dictionary<MemberId, Guid> _met = [];
 
-    /// <summary>Starts with what the directory holds. <paramref name="newCluster"/> is the id if this member is the one to form.</summary>
+    /// <summary>
+    /// Starts with what the directory holds. <paramref name="newCluster"/> is the id if this member is the one to form.
+    /// </summary>
     /// <param name="members">Those of the configuration.</param>
     /// <param name="isSecure">Whether a cluster that it forms speaks TLS only.</param>
-    public Formation(IReadOnlyList<MemberId> members, DirectoryIdentity identity, bool bootstrap, Guid newCluster, bool isSecure = false)
+    public Formation(
+        IReadOnlyList<MemberId> members,
+        DirectoryIdentity identity,
+        bool bootstrap,
+        Guid newCluster,
+        bool isSecure = false
+    )
     {
         _members = members;
         (_newCluster, _isSecure) = (newCluster, isSecure);
@@ -92,9 +129,11 @@ public sealed class Formation
             throw new MemberInvariantException(difference);
         }
 
-        State = identity.IsOldCopy ? FormationState.OldCopy
+        State =
+            identity.IsOldCopy ? FormationState.OldCopy
             : identity.Roster is not null ? FormationState.Formed
-            : bootstrap ? FormationState.Forming : FormationState.NotFormed;
+            : bootstrap ? FormationState.Forming
+            : FormationState.NotFormed;
         _met[identity.Member] = identity.Mark;
         TryForm();
     }
@@ -111,11 +150,23 @@ public sealed class Formation
     public ulong FlushedRecord { get; set; }
 
     public Hello HelloTo(MemberId peer, Incarnation? remembered = null) =>
-        new(Identity.Id, peer, Identity.Mark, Identity.Roster, remembered, Identity.IsOldCopy, IsDamaged: State == FormationState.Damaged);
+        new(
+            Identity.Id,
+            peer,
+            Identity.Mark,
+            Identity.Roster,
+            remembered,
+            Identity.IsOldCopy,
+            IsDamaged: State == FormationState.Damaged
+        );
 
     /// <summary>What the directory is to hold, durably, before a new start over it is <see cref="Opened"/>.</summary>
     public DirectoryIdentity IdentityFor(Incarnation start) =>
-        Identity with { Started = true, Starts = [.. Identity.Starts.TakeLast(MaxStarts - 1), start] };
+        Identity with
+        {
+            Started = true,
+            Starts = [.. Identity.Starts.TakeLast(MaxStarts - 1), start],
+        };
 
     /// <summary>The new start is durable: from now on peers are greeted.</summary>
     public void Opened(DirectoryIdentity identity)
@@ -124,7 +175,9 @@ public sealed class Formation
         FlushedRecord = identity.Starts[^1].Record;
     }
 
-    /// <summary>Its log or its snapshot is damaged. False when no majority is left without it: people must decide.</summary>
+    /// <summary>
+    /// Its log or its snapshot is damaged. False when no majority is left without it: people must decide.
+    /// </summary>
     public bool TryAskForAnother()
     {
         var voters = Identity.Roster!.Membership.Voters;
@@ -139,29 +192,76 @@ public sealed class Formation
 
     /// <summary>For a cluster that is formed at once, as <c>ordo up</c> does for its own members.</summary>
     /// <param name="voters">How many of them vote, the first ones; null for all.</param>
-    public static IReadOnlyList<DirectoryIdentity> FormAtOnce(Guid cluster, IReadOnlyList<MemberId> members, Func<Guid> newMark, int? voters = null)
+    public static IReadOnlyList<DirectoryIdentity> FormAtOnce(
+        Guid cluster,
+        IReadOnlyList<MemberId> members,
+        Func<Guid> newMark,
+        int? voters = null
+    )
     {
         var marks = members.ToDictionary(member => member, _ => newMark());
-        return [.. members.Select(member => new DirectoryIdentity(member, marks[member], Roster.Formed(cluster, marks, voters)))];
+        return
+        [
+            .. members.Select(member => new DirectoryIdentity(
+                member,
+                marks[member],
+                Roster.Formed(cluster, marks, voters)
+            )),
+        ];
     }
 
-    /// <summary>A new directory in the cluster that a name and a list of members stand for, so that a majority can begin.</summary>
-    /// <remarks>An emptied directory gets its mark again; it is known as an older copy by those who remember its starts.</remarks>
-    public static DirectoryIdentity ByName(string name, IReadOnlyList<MemberId> members, MemberId self, bool isSecure = false)
+    /// <summary>
+    /// A new directory in the cluster that a name and a list of members stand for, so that a majority can begin.
+    /// </summary>
+    /// <remarks>
+    /// An emptied directory gets its mark again; it is known as an older copy by those who remember its starts.
+    /// </remarks>
+    public static DirectoryIdentity ByName(
+        string name,
+        IReadOnlyList<MemberId> members,
+        MemberId self,
+        bool isSecure = false
+    )
     {
         var marks = members.ToDictionary(member => member, member => IdOf($"{name}/{member}"));
-        return new DirectoryIdentity(self, marks[self], Roster.Formed(IdOf($"{name} of {Numbers(members)}"), marks) with { IsSecure = isSecure });
+        return new DirectoryIdentity(
+            self,
+            marks[self],
+            Roster.Formed(IdOf($"{name} of {Numbers(members)}"), marks) with
+            {
+                IsSecure = isSecure,
+            }
+        );
     }
 
-    /// <summary>Whom members take for their leader where something else orders for them: no member may have this number.</summary>
+    /// <summary>
+    /// Whom members take for their leader where something else orders for them: no member may have this number.
+    /// </summary>
     public static MemberId Carrier { get; } = new(MemberId.Max);
 
     /// <summary>A new directory under that leader, from which all members learn.</summary>
     /// <param name="members">All of them, and the leader.</param>
     public static DirectoryIdentity Under(string name, IReadOnlyList<MemberId> members, DirectoryIdentity own) =>
-        own with { Roster = new Roster(IdOf(name), [.. members.Select(member => new Seat(member, member == own.Member ? own.Mark : IdOf($"{name}/{member}"), Votes: member == Carrier, IsToVote: member == Carrier)).OrderBy(seat => seat.Id.Value)]) };
+        own with
+        {
+            Roster = new Roster(
+                IdOf(name),
+                [
+                    .. members
+                        .Select(member => new Seat(
+                            member,
+                            member == own.Member ? own.Mark : IdOf($"{name}/{member}"),
+                            Votes: member == Carrier,
+                            IsToVote: member == Carrier
+                        ))
+                        .OrderBy(seat => seat.Id.Value),
+                ]
+            ),
+        };
 
-    /// <summary>Takes a peer's hello. Gives why the connection is of no use, or null when messages may flow on it.</summary>
+    /// <summary>
+    /// Takes a peer's hello. Gives why the connection is of no use, or null when messages may flow on it.
+    /// </summary>
     public Refusal? Take(Hello hello)
     {
         if (hello.To.IsNone)
@@ -169,9 +269,15 @@ public sealed class Formation
             return new Refusal("Only asked who is there.", Passes: true);
         }
 
-        if (hello.To.Value != Identity.Member.Value || hello.From.Value == Identity.Member.Value || (Identity.Roster is null && hello.Roster is null && !_members.Contains(hello.From)))
+        if (
+            hello.To.Value != Identity.Member.Value
+            || hello.From.Value == Identity.Member.Value
+            || (Identity.Roster is null && hello.Roster is null && !_members.Contains(hello.From))
+        )
         {
-            return new Refusal($"Member {hello.From} looks for member {hello.To}; this is member {Identity.Member}. Compare the member lists of both.");
+            return new Refusal(
+                $"Member {hello.From} looks for member {hello.To}; this is member {Identity.Member}. Compare the member lists of both."
+            );
         }
 
         if (Identity.Roster is null && Learn(hello) is { } difference)
@@ -202,7 +308,9 @@ public sealed class Formation
 
         if (roster.Of(Identity.Mark) is null)
         {
-            State = roster[Identity.Member.Value] is { IsAwaited: true } ? FormationState.Replaced : FormationState.Removed;
+            State = roster[Identity.Member.Value] is { IsAwaited: true }
+                ? FormationState.Replaced
+                : FormationState.Removed;
         }
         else
         {
@@ -225,7 +333,10 @@ public sealed class Formation
 
         if (State == FormationState.Formed && (FlushedRecord == 0 || hello.Remembered is null))
         {
-            return new Refusal($"Member {(FlushedRecord == 0 ? Identity.Member : hello.From)} still reads its log.", Passes: true);
+            return new Refusal(
+                $"Member {(FlushedRecord == 0 ? Identity.Member : hello.From)} still reads its log.",
+                Passes: true
+            );
         }
 
         if (State == FormationState.Formed && !Holds(hello.Remembered!.Value))
@@ -248,23 +359,37 @@ public sealed class Formation
             }
         }
 
-        return remembered.Boot <= Incarnation.FirstBoot(Identity.Id) || (starts.Count == MaxStarts && remembered.Boot < starts[0].Boot);
+        return remembered.Boot <= Incarnation.FirstBoot(Identity.Id)
+            || (starts.Count == MaxStarts && remembered.Boot < starts[0].Boot);
     }
 
-    private static Refusal OldCopyOf(MemberId member) => new($"The directory of member {member} is an older copy of the one it had, which had acknowledged more. "
-        + $"It does not vote; give it back its newest directory, or, if that is lost, an empty one, and run 'ordo cluster replace {member}'.");
+    private static Refusal OldCopyOf(MemberId member) =>
+        new(
+            $"The directory of member {member} is an older copy of the one it had, which had acknowledged more. "
+                + $"It does not vote; give it back its newest directory, or, if that is lost, an empty one, and run 'ordo cluster replace {member}'."
+        );
 
     private static Refusal DamagedOf(MemberId member) =>
-        new($"The directory of member {member} is damaged: it waits until the leader lets it begin anew.", Passes: true, IsForLeader: true);
+        new(
+            $"The directory of member {member} is damaged: it waits until the leader lets it begin anew.",
+            Passes: true,
+            IsForLeader: true
+        );
 
-    private static Refusal NotFormedYet(MemberId member) => new($"Member {member} is not part of a formed cluster yet.", Passes: true);
+    private static Refusal NotFormedYet(MemberId member) =>
+        new($"Member {member} is not part of a formed cluster yet.", Passes: true);
 
-    /// <summary>Who belongs to a cluster stands in its roster; where they are, until the first change, in the configuration only.</summary>
-    private static string? Differs(Roster roster, IReadOnlyList<MemberId> members) => roster.Version > 0 || roster.Seats.All(seat => members.Contains(seat.Id))
-        ? null
-        : $"Cluster {roster.Cluster} was formed with the members {Numbers(roster.Seats.Select(seat => seat.Id))}, but the configuration names {Numbers(members)}. Name all of them.";
+    /// <summary>
+    /// Who belongs to a cluster stands in its roster; where they are, until the first change, in the configuration
+    /// only.
+    /// </summary>
+    private static string? Differs(Roster roster, IReadOnlyList<MemberId> members) =>
+        roster.Version > 0 || roster.Seats.All(seat => members.Contains(seat.Id))
+            ? null
+            : $"Cluster {roster.Cluster} was formed with the members {Numbers(roster.Seats.Select(seat => seat.Id))}, but the configuration names {Numbers(members)}. Name all of them.";
 
-    private static string Numbers(IEnumerable<MemberId> members) => string.Join(", ", members.Select(member => member.Value).Order());
+    private static string Numbers(IEnumerable<MemberId> members) =>
+        string.Join(", ", members.Select(member => member.Value).Order());
 
     private static Guid IdOf(string name)
     {
@@ -293,7 +418,9 @@ public sealed class Formation
         else
         {
             FoundCluster = roster.Cluster;
-            State = roster[Identity.Member.Value] is null or { IsAwaited: true } ? FormationState.NotFormed : FormationState.Emptied;
+            State = roster[Identity.Member.Value] is null or { IsAwaited: true }
+                ? FormationState.NotFormed
+                : FormationState.Emptied;
         }
 
         return null;
@@ -303,32 +430,46 @@ public sealed class Formation
     {
         if (hello.Roster is { } theirs && theirs.Cluster != roster.Cluster)
         {
-            return new Refusal($"Member {hello.From} belongs to cluster {theirs.Cluster}, this member to {roster.Cluster}. "
-                + "Give the one that is in the wrong cluster its own directory.");
+            return new Refusal(
+                $"Member {hello.From} belongs to cluster {theirs.Cluster}, this member to {roster.Cluster}. "
+                    + "Give the one that is in the wrong cluster its own directory."
+            );
         }
 
         if (roster[hello.From.Value] is not { } seat)
         {
             return hello.Roster is null
-                ? new Refusal($"Member {hello.From} is no member of cluster {roster.Cluster}. To have it join, run 'ordo cluster add' with the address of its peer port.")
+                ? new Refusal(
+                    $"Member {hello.From} is no member of cluster {roster.Cluster}. To have it join, run 'ordo cluster add' with the address of its peer port."
+                )
                 : new Refusal($"Member {hello.From} was removed from cluster {roster.Cluster}.", Passes: true); // It learns so, and says it.
         }
 
         if (seat.IsAwaited)
         {
-            return new Refusal($"Member {hello.From} waits until the leader lets it join.", Passes: true, IsForLeader: true);
+            return new Refusal(
+                $"Member {hello.From} waits until the leader lets it join.",
+                Passes: true,
+                IsForLeader: true
+            );
         }
 
         if (seat.Mark != hello.Mark)
         {
-            return new Refusal($"The directory of member {hello.From} is not the one that cluster {roster.Cluster} knows. "
-                + $"It does not vote; give it back its directory, or, if that is lost, run 'ordo cluster replace {hello.From}'.");
+            return new Refusal(
+                $"The directory of member {hello.From} is not the one that cluster {roster.Cluster} knows. "
+                    + $"It does not vote; give it back its directory, or, if that is lost, run 'ordo cluster replace {hello.From}'."
+            );
         }
 
         return hello.IsOldCopy ? OldCopyOf(hello.From)
             : hello.IsDamaged ? DamagedOf(hello.From)
             : hello.Roster is null ? NotFormedYet(hello.From)
-            : seat.Id != hello.From ? new Refusal($"Member {hello.From} greets as a program of before, and is to greet again.", Passes: true)
+            : seat.Id != hello.From
+                ? new Refusal(
+                    $"Member {hello.From} greets as a program of before, and is to greet again.",
+                    Passes: true
+                )
             : null;
     }
 
@@ -337,7 +478,12 @@ public sealed class Formation
         var lowest = _members.Min(member => member.Value);
         if (State == FormationState.Forming && Identity.Member.Value == lowest && _members.All(_met.ContainsKey))
         {
-            Adopt(Roster.Formed(_newCluster, _members.ToDictionary(member => member, member => _met[member])) with { IsSecure = _isSecure });
+            Adopt(
+                Roster.Formed(_newCluster, _members.ToDictionary(member => member, member => _met[member])) with
+                {
+                    IsSecure = _isSecure,
+                }
+            );
         }
     }
 

@@ -2,11 +2,14 @@ using Ordo.Machine;
 
 namespace Ordo.Node;
 
-/// <summary>How long commands wait at the leader for others to share their flush and their messages (group commit).</summary>
-/// <remarks>Callers that ask again when they are answered come round together: until most of the last group are back, the next
-/// one gathers. One flush then serves all, and with 64 callers a command costs a quarter less (docs/BENCHMARKS.md). But waiting
-/// must pay: when callers do not come back in time, or ever more of them come, as those do who wait for nobody, commands go
-/// without waiting for a pause. It gets longer each time, and shorter again with groups that come back whole.</remarks>
+/// <summary>
+/// How long commands wait at the leader for others to share their flush and their messages (group commit).
+/// </summary>
+/// <remarks>Callers that ask again when they are answered come round together: until most of the last group are back,
+/// the next one gathers. One flush then serves all, and with 64 callers a command costs a quarter less
+/// (docs/BENCHMARKS.md). But waiting must pay: when callers do not come back in time, or ever more of them come, as
+/// those do who wait for nobody, commands go without waiting for a pause. It gets longer each time, and shorter again
+/// with groups that come back whole.</remarks>
 internal sealed class GroupCommit
 {
     private const int FewCallers = 8; // With fewer a flush is cheap for each of them, and the next caller's latency counts.
@@ -31,7 +34,9 @@ internal sealed class GroupCommit
     /// <summary>Starts with looking how many callers there are.</summary>
     public GroupCommit(Instant now) => Pause(now, ShortestPause);
 
-    /// <summary>When to ask again although nothing has happened; <see cref="Instant.Forever"/> while nobody is held.</summary>
+    /// <summary>
+    /// When to ask again although nothing has happened; <see cref="Instant.Forever"/> while nobody is held.
+    /// </summary>
     public Instant Until { get; private set; } = Instant.Forever;
 
     /// <summary>Whether the commands that wait go on waiting. When not, they all go to the log in this turn.</summary>
@@ -91,7 +96,9 @@ internal sealed class GroupCommit
         }
     }
 
-    /// <summary>Notes the most commands at a time, since the last group left or late in a pause, which ends when they are many.</summary>
+    /// <summary>
+    /// Notes the most commands at a time, since the last group left or late in a pause, which ends when they are many.
+    /// </summary>
     private void Count(Instant now, long commands)
     {
         _most = _pauses && now < _pausesUntil + -ShortestPause ? commands : Math.Max(_most, commands);

@@ -4,7 +4,9 @@ using Ordo.Storage;
 
 namespace Ordo.Node;
 
-/// <summary>A snapshot of the leader that is coming in: each part is written, and read into a state, as it comes.</summary>
+/// <summary>
+/// A snapshot of the leader that is coming in: each part is written, and read into a state, as it comes.
+/// </summary>
 internal sealed class IncomingSnapshot(SnapshotWriter writer) : IDisposable
 {
     private readonly StateLoader _state = new();

@@ -3,7 +3,9 @@ using Ordo.Ordering;
 namespace Ordo.Node;
 
 /// <summary>Something to be done to a member's log.</summary>
-/// <param name="ReleaseUpTo">The last entry of a durable snapshot, up to which segments may go; 0 when there is none.</param>
+/// <param name="ReleaseUpTo">
+/// The last entry of a durable snapshot, up to which segments may go; 0 when there is none.
+/// </param>
 public readonly record struct LogJob(LogRecord? Write, LogIndex ReleaseUpTo);
 
 /// <summary>What the owner of <see cref="LogDuties"/> does next.</summary>
@@ -34,7 +36,9 @@ public sealed class LogDuties(MemberStorage storage, Action<MemberInput> report)
     private bool _rested;
     private bool _sealed;
 
-    /// <summary>How long to rest when a step says so; <see cref="Timeout.InfiniteTimeSpan"/>: until a job comes.</summary>
+    /// <summary>
+    /// How long to rest when a step says so; <see cref="Timeout.InfiniteTimeSpan"/>: until a job comes.
+    /// </summary>
     public TimeSpan Rest { get; private set; } = RoomInterval;
 
     /// <summary>Whether a record waits for room on the disk.</summary>
@@ -47,7 +51,9 @@ public sealed class LogDuties(MemberStorage storage, Action<MemberInput> report)
         _releases |= job.Write is null;
         if (job.Write is { } record)
         {
-            _record = _record is null ? record : throw new MemberInvariantException("A record was given to the log while another one is under way.");
+            _record = _record is null
+                ? record
+                : throw new MemberInvariantException("A record was given to the log while another one is under way.");
         }
     }
 
@@ -86,7 +92,9 @@ public sealed class LogDuties(MemberStorage storage, Action<MemberInput> report)
         return flushed;
     }
 
-    /// <summary>Does what was given, unless there is no room for it (it was not acknowledged), and seals the newest record.</summary>
+    /// <summary>
+    /// Does what was given, unless there is no room for it (it was not acknowledged), and seals the newest record.
+    /// </summary>
     public void Finish()
     {
         while ((_record is not null || _releases) && Step() is var step && step != LogStep.Rest)
@@ -124,7 +132,10 @@ public sealed class LogDuties(MemberStorage storage, Action<MemberInput> report)
         }
 
         _rested = true;
-        Rest = !storage.HasRoom ? RoomInterval : _sealed ? Timeout.InfiniteTimeSpan : SealAfter;
+        Rest =
+            !storage.HasRoom ? RoomInterval
+            : _sealed ? Timeout.InfiniteTimeSpan
+            : SealAfter;
         return LogStep.Rest;
     }
 

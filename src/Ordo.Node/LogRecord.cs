@@ -4,15 +4,27 @@ using Ordo.Ordering;
 
 namespace Ordo.Node;
 
-/// <summary>One record of the write-ahead log: what the order persists, the member's boot number (PROMISES 12) and its notes.</summary>
+/// <summary>
+/// One record of the write-ahead log: what the order persists, the member's boot number (PROMISES 12) and its notes.
+/// </summary>
 /// <remarks>All but the entries is so repeated at the head of every segment (PROMISES 8).</remarks>
 public sealed record LogRecord(PersistBatch Batch, ulong Boot, MemberNotes Notes)
 {
-    /// <summary>The same term, vote, boot number and notes behind its last entry: what another segment may begin with.</summary>
-    public LogRecord WithoutEntries() => Batch.Entries.IsEmpty ? this : this with
-    {
-        Batch = Batch with { Previous = Batch.Previous + Batch.Entries.Length, PreviousTerm = Batch.Entries.Span[^1].Term, Entries = default },
-    };
+    /// <summary>
+    /// The same term, vote, boot number and notes behind its last entry: what another segment may begin with.
+    /// </summary>
+    public LogRecord WithoutEntries() =>
+        Batch.Entries.IsEmpty
+            ? this
+            : this with
+            {
+                Batch = Batch with
+                {
+                    Previous = Batch.Previous + Batch.Entries.Length,
+                    PreviousTerm = Batch.Entries.Span[^1].Term,
+                    Entries = default,
+                },
+            };
 
     /// <summary>Appends the record to a writer (docs/FORMATS.md, "Log record").</summary>
     public void Write(ByteWriter writer)

@@ -19,7 +19,8 @@ internal sealed class LogReplay
 
     private LogIndex Last => _base + _entries.Count;
 
-    private Term? TermAt(LogIndex index) => index < _base || index > Last ? null
+    private Term? TermAt(LogIndex index) =>
+        index < _base || index > Last ? null
         : index == _base ? _baseTerm
         : _entries[(int)(index - _base) - 1].Term;
 
@@ -40,9 +41,18 @@ internal sealed class LogReplay
         _entries.AddRange(batch.Entries.Span);
     }
 
-    /// <summary>Joins the log and the newest snapshot; <paramref name="random"/> goes into the boot number (PROMISES 9).</summary>
+    /// <summary>
+    /// Joins the log and the newest snapshot; <paramref name="random"/> goes into the boot number (PROMISES 9).
+    /// </summary>
     /// <param name="firstBoot">The boot number is higher than this one, too.</param>
-    public Recovered Finish(SnapshotPart? snapshot, OrdoState state, MemberId member, ulong firstRecord, uint random, ulong firstBoot = 0)
+    public Recovered Finish(
+        SnapshotPart? snapshot,
+        OrdoState state,
+        MemberId member,
+        ulong firstRecord,
+        uint random,
+        ulong firstBoot = 0
+    )
     {
         var index = snapshot?.Index ?? default;
         var term = snapshot?.Term ?? default;
@@ -50,11 +60,17 @@ internal sealed class LogReplay
         {
             throw new MemberInvariantException(
                 $"The log of member {member} starts behind entry {_base}, but its newest snapshot ends at {index}. "
-                + "Files are missing: put them back, or restore this member from the others.");
+                    + "Files are missing: put them back, or restore this member from the others."
+            );
         }
 
         var start = new Incarnation(Incarnation.NextBoot(Math.Max(_boot, firstBoot), random), firstRecord);
-        return new Recovered(new RaftRecovery(_term, _vote, index, term, TailBehind(index, term), _commit), state, start, _notes);
+        return new Recovered(
+            new RaftRecovery(_term, _vote, index, term, TailBehind(index, term), _commit),
+            state,
+            start,
+            _notes
+        );
     }
 
     /// <summary>The entries behind a snapshot, if the log agrees with it (paper figure 13, rules 6 and 7).</summary>
@@ -63,5 +79,7 @@ internal sealed class LogReplay
 }
 
 /// <summary>What a member finds on its disk at start.</summary>
-/// <param name="Start">The boot number of this start, higher than any used before, and the first record it writes.</param>
+/// <param name="Start">
+/// The boot number of this start, higher than any used before, and the first record it writes.
+/// </param>
 public sealed record Recovered(RaftRecovery Order, OrdoState State, Incarnation Start, MemberNotes Notes);

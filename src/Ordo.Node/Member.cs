@@ -6,10 +6,12 @@ using Ordo.State;
 
 namespace Ordo.Node;
 
-/// <summary>One member of a cluster, as a machine: <see cref="Turn"/> with <see cref="EndTurn"/> is its whole behaviour.</summary>
-/// <remarks>The shell around it (<c>Hosting.MemberHost</c>, in tests the simulator's world) only moves bytes and time, and
-/// stops the member when one of the two throws. It submits commands to a <see cref="Broadcast"/> and applies to its state what comes
-/// out. PROMISES 5, 6 and 13 are kept here.</remarks>
+/// <summary>
+/// One member of a cluster, as a machine: <see cref="Turn"/> with <see cref="EndTurn"/> is its whole behaviour.
+/// </summary>
+/// <remarks>The shell around it (<c>Hosting.MemberHost</c>, in tests the simulator's world) only moves bytes and time,
+/// and stops the member when one of the two throws. It submits commands to a <see cref="Broadcast"/> and applies to its
+/// state what comes out. PROMISES 5, 6 and 13 are kept here.</remarks>
 public sealed class Member
 {
     private static readonly TimeSpan ReadsAgainAfter = TimeSpan.FromSeconds(2); // What an idle member hardly notices.
@@ -20,8 +22,9 @@ public sealed class Member
     private readonly Reconfiguration _members;
     private readonly bool _isCarried;
     private readonly MemberEffects _effects = new();
-    private readonly SortedDictionary<MemberId, (MemberStatus Status, Instant At)> _others =
-        new(Comparer<MemberId>.Create((a, b) => a.Value.CompareTo(b.Value)));
+    private readonly SortedDictionary<MemberId, (MemberStatus Status, Instant At)> _others = new(
+        Comparer<MemberId>.Create((a, b) => a.Value.CompareTo(b.Value))
+    );
 
     private OrderEffects? _collected;
     private TurnTime _time;
@@ -37,7 +40,9 @@ public sealed class Member
     private Instant _statusDue;
     private Instant _readsAgainDue;
 
-    /// <summary>Starts from what the disk holds. The first turn persists the new boot number before any command can leave.</summary>
+    /// <summary>
+    /// Starts from what the disk holds. The first turn persists the new boot number before any command can leave.
+    /// </summary>
     public Member(MemberOptions options, Recovered recovered, ulong seed, TurnTime start)
     {
         _options = options;
@@ -50,8 +55,21 @@ public sealed class Member
         FlushedRecord = recovered.Start.Record;
         State = recovered.State;
         _snapshotLevel = State.Level.Now;
-        options = _isCarried ? options with { Raft = options.Raft with { MaxDeliveredEntries = int.MaxValue } } : options; // It applies all it accepts.
-        _order = new Broadcast(options, recovered with { Order = recovered.Order with { Members = Roster.Membership } }, seed, start);
+        options = _isCarried
+            ? options with
+            {
+                Raft = options.Raft with { MaxDeliveredEntries = int.MaxValue },
+            }
+            : options; // It applies all it accepts.
+        _order = new Broadcast(
+            options,
+            recovered with
+            {
+                Order = recovered.Order with { Members = Roster.Membership },
+            },
+            seed,
+            start
+        );
         AppliedIndex = recovered.Order.SnapshotIndex;
         _appliedTerm = recovered.Order.SnapshotTerm;
         _statusDue = Now;
@@ -117,7 +135,9 @@ public sealed class Member
         return _effects;
     }
 
-    /// <summary>Applies what was delivered while other members and the disk are at work, and adds to the effects whom to answer.</summary>
+    /// <summary>
+    /// Applies what was delivered while other members and the disk are at work, and adds to the effects whom to answer.
+    /// </summary>
     public void EndTurn()
     {
         CarryOut(_collected ?? throw new MemberInvariantException("A turn ended that had not begun."));
@@ -135,7 +155,9 @@ public sealed class Member
     public bool IsCutOff => _order.IsCutOff;
 
     /// <summary>The member stops for good: everybody who still waits gets a failure.</summary>
-    /// <param name="midTurn">The last turn was not carried out to its end: what it has to say to callers is kept.</param>
+    /// <param name="midTurn">
+    /// The last turn was not carried out to its end: what it has to say to callers is kept.
+    /// </param>
     public MemberEffects Abandon(bool midTurn = false)
     {
         if (!midTurn)
@@ -148,53 +170,56 @@ public sealed class Member
         return _effects;
     }
 
-    public MemberView View() => new()
-    {
-        Self = _options.Raft.Self,
-        Term = Order.Term,
-        Role = Role,
-        Leader = Order.Leader,
-        LastIndex = Order.LastIndex,
-        FlushedIndex = Order.FlushedIndex,
-        CommitIndex = Order.CommitIndex,
-        AppliedIndex = AppliedIndex,
-        Position = State.Position,
-        Hash = State.Hash,
-        PendingCommands = _order.PendingCommands,
-        Sequences = State.Sequences.Count,
-        Keys = State.KeyCount,
-        Numbers = State.Registers.Count,
-        IdsGiven = _idsGiven,
-        Topics = State.Topics.Count,
-        TopicBytes = State.Topics.Bytes,
-        DiskHasRoom = _order.DiskHasRoom,
-        Roster = Roster,
-        Others = new Dictionary<MemberId, (MemberStatus, Instant)>(_others),
-    };
+    public MemberView View() =>
+        new()
+        {
+            Self = _options.Raft.Self,
+            Term = Order.Term,
+            Role = Role,
+            Leader = Order.Leader,
+            LastIndex = Order.LastIndex,
+            FlushedIndex = Order.FlushedIndex,
+            CommitIndex = Order.CommitIndex,
+            AppliedIndex = AppliedIndex,
+            Position = State.Position,
+            Hash = State.Hash,
+            PendingCommands = _order.PendingCommands,
+            Sequences = State.Sequences.Count,
+            Keys = State.KeyCount,
+            Numbers = State.Registers.Count,
+            IdsGiven = _idsGiven,
+            Topics = State.Topics.Count,
+            TopicBytes = State.Topics.Bytes,
+            DiskHasRoom = _order.DiskHasRoom,
+            Roster = Roster,
+            Others = new Dictionary<MemberId, (MemberStatus, Instant)>(_others),
+        };
 
     /// <summary>Whether its state has all that it knows to be committed.</summary>
     public bool IsCaughtUp => !Order.Leader.IsNone && AppliedIndex >= Order.CommitIndex;
 
     /// <summary>The same without copies: of the others it tells nothing.</summary>
-    public MemberFigures Figures => new(
-        Role,
-        Order.Leader.Value,
-        _leaders,
-        Order.Term.Value,
-        Order.LastIndex.Value,
-        Order.FlushedIndex.Value,
-        Order.CommitIndex.Value,
-        AppliedIndex.Value,
-        (long)State.Position,
-        _order.PendingCommands,
-        State.Sequences.Count,
-        State.KeyCount,
-        State.Registers.Count,
-        State.Topics.Count,
-        State.Topics.Bytes,
-        _idsGiven,
-        _messagesPublished,
-        _order.DiskHasRoom);
+    public MemberFigures Figures =>
+        new(
+            Role,
+            Order.Leader.Value,
+            _leaders,
+            Order.Term.Value,
+            Order.LastIndex.Value,
+            Order.FlushedIndex.Value,
+            Order.CommitIndex.Value,
+            AppliedIndex.Value,
+            (long)State.Position,
+            _order.PendingCommands,
+            State.Sequences.Count,
+            State.KeyCount,
+            State.Registers.Count,
+            State.Topics.Count,
+            State.Topics.Bytes,
+            _idsGiven,
+            _messagesPublished,
+            _order.DiskHasRoom
+        );
 
     private Instant Now => _time.Now;
 
@@ -204,10 +229,18 @@ public sealed class Member
     {
         switch (input)
         {
-            case SubmitInput submit: TakeCommand(submit); break;
-            case ReadInput read: TakeRead(read); break;
-            case PeerInput { Message: MemberStatus status } peer: TakeStatus(peer.From, status); break;
-            case PeerInput peer: _order.Receive(peer.From, peer.Message); break;
+            case SubmitInput submit:
+                TakeCommand(submit);
+                break;
+            case ReadInput read:
+                TakeRead(read);
+                break;
+            case PeerInput { Message: MemberStatus status } peer:
+                TakeStatus(peer.From, status);
+                break;
+            case PeerInput peer:
+                _order.Receive(peer.From, peer.Message);
+                break;
             case PersistedInput persisted:
                 _order.Persisted(persisted);
                 FlushedRecord = persisted.Record;
@@ -225,18 +258,41 @@ public sealed class Member
                 _members.Greeted(greeted.Hello, Now);
                 _members.Lead(_order, State.Level.Now, Now);
                 break;
-            case ChangeInput asked: _members.Take(asked, _order, State.Level.Now, Now, _effects); break;
-            case OldCopyInput copy: Notes = Roster.Of(copy.Peer) is null ? Notes : Notes.Without(copy.Peer); break; // An earlier life says nothing of this one.
-            case DiskRoomInput room: _order.TakeRoom(room.HasRoom); break;
-            case SnapshotSavedInput saved: TakeSaved(saved); break;
-            case DamageInput or SnapshotDueInput: _damagedUpTo = Order.LastIndex; break;
-            case SnapshotOpenedInput opened: Order.SnapshotOpened(opened.Snapshot); break;
-            case PartReadInput read: Order.PartRead(read.To, read.Part); break;
-            case PartTakenInput taken: Order.PartTaken(taken.Index, taken.End); break;
-            case SnapshotInstalledInput installed: TakeInstalled(installed); break;
-            case SnapshotNotInstalledInput refused: Order.SnapshotRefused(refused.Index, Now); break;
-            case TransferInput transfer: _order.Transfer(transfer.To); break;
-            default: throw new MemberInvariantException($"No rule for {input.GetType().Name}.");
+            case ChangeInput asked:
+                _members.Take(asked, _order, State.Level.Now, Now, _effects);
+                break;
+            case OldCopyInput copy:
+                Notes = Roster.Of(copy.Peer) is null ? Notes : Notes.Without(copy.Peer);
+                break; // An earlier life says nothing of this one.
+            case DiskRoomInput room:
+                _order.TakeRoom(room.HasRoom);
+                break;
+            case SnapshotSavedInput saved:
+                TakeSaved(saved);
+                break;
+            case DamageInput or SnapshotDueInput:
+                _damagedUpTo = Order.LastIndex;
+                break;
+            case SnapshotOpenedInput opened:
+                Order.SnapshotOpened(opened.Snapshot);
+                break;
+            case PartReadInput read:
+                Order.PartRead(read.To, read.Part);
+                break;
+            case PartTakenInput taken:
+                Order.PartTaken(taken.Index, taken.End);
+                break;
+            case SnapshotInstalledInput installed:
+                TakeInstalled(installed);
+                break;
+            case SnapshotNotInstalledInput refused:
+                Order.SnapshotRefused(refused.Index, Now);
+                break;
+            case TransferInput transfer:
+                _order.Transfer(transfer.To);
+                break;
+            default:
+                throw new MemberInvariantException($"No rule for {input.GetType().Name}.");
         }
     }
 
@@ -246,7 +302,10 @@ public sealed class Member
         {
             _effects.CommandFailures.Add((submit.Caller, new Failure(FailureKind.NotDone, reason)));
         }
-        else if (submit.Session is { } session && State.Sessions.WouldRefuse(session) is not CommandStatus.None and var status)
+        else if (
+            submit.Session is { } session
+            && State.Sessions.WouldRefuse(session) is not CommandStatus.None and var status
+        )
         {
             _effects.Results.Add((submit.Caller, CommandResult.Of(status)));
         }
@@ -345,15 +404,20 @@ public sealed class Member
         }
     }
 
-    private Roster RosterOf(OrdoState state) => state.Members.IsEmpty ? _options.Roster : RosterCodec.ReadEntry(state.Members.Span);
+    private Roster RosterOf(OrdoState state) =>
+        state.Members.IsEmpty ? _options.Roster : RosterCodec.ReadEntry(state.Members.Span);
 
-    /// <remarks>A snapshot writes all messages of topics again: with as much delivered between two as they hold, a message is written some
-    /// three times in all, the log included. A new feature level gets one at once: a program that does not know the level refuses the
-    /// snapshot before it has written anything, and would find the entries only while it runs (PROMISES 22).</remarks>
+    /// <remarks>A snapshot writes all messages of topics again: with as much delivered between two as they hold, a
+    /// message is written some three times in all, the log included. A new feature level gets one at once: a program
+    /// that does not know the level refuses the snapshot before it has written anything, and would find the entries
+    /// only while it runs (PROMISES 22).</remarks>
     private void TakeSnapshot()
     {
         var repairs = AppliedIndex > default(LogIndex) && Repairs(AppliedIndex);
-        var isDue = repairs || _bytesSinceSnapshot >= Math.Max(_options.SnapshotEveryBytes, State.Topics.Bytes) || State.Level.Now > _snapshotLevel;
+        var isDue =
+            repairs
+            || _bytesSinceSnapshot >= Math.Max(_options.SnapshotEveryBytes, State.Topics.Bytes)
+            || State.Level.Now > _snapshotLevel;
         if (_snapshotUnderWay || !isDue)
         {
             return;
@@ -422,7 +486,13 @@ public sealed class Member
         }
 
         _members.Lead(_order, State.Level.Now, Now);
-        var status = new MemberStatus(Role, AppliedIndex, _order.AgeToTell(), new Incarnation(Boot, FlushedRecord), State.Hash);
+        var status = new MemberStatus(
+            Role,
+            AppliedIndex,
+            _order.AgeToTell(),
+            new Incarnation(Boot, FlushedRecord),
+            State.Hash
+        );
         foreach (var member in Order.Members.All)
         {
             if (member != _options.Raft.Self)
@@ -432,10 +502,14 @@ public sealed class Member
         }
     }
 
-    /// <summary>What each member of a named cluster knows, seen or not: programs of before this level form none.</summary>
+    /// <summary>
+    /// What each member of a named cluster knows, seen or not: programs of before this level form none.
+    /// </summary>
     private const int NamedLevel = 2;
 
-    /// <summary>Has the feature level raised before the first command that needs it; gives why that cannot be yet (PROMISES 22).</summary>
+    /// <summary>
+    /// Has the feature level raised before the first command that needs it; gives why that cannot be yet (PROMISES 22).
+    /// </summary>
     private Failure? Raise(int level)
     {
         if (level <= Math.Max(State.Level.Now, _raisedTo))
@@ -443,15 +517,29 @@ public sealed class Member
             return null;
         }
 
-        if (_members.Behind(level, assumed: Roster.IsNamed ? NamedLevel : 0).FirstOrDefault() is { Member.IsNone: false } old)
+        if (
+            _members.Behind(level, assumed: Roster.IsNamed ? NamedLevel : 0).FirstOrDefault() is
+            { Member.IsNone: false } old
+        )
         {
-            var what = level switch { FeatureLevel.Topics => "topics", FeatureLevel.Members => "users", FeatureLevel.Restores => "restored sequences", _ => "numbers with a format" };
-            return new Failure(FailureKind.NotDone, old.IsSeen
-                ? $"Member {old.Member} runs a version that knows no {what}. Update it, then they can be used."
-                : $"Member {old.Member} was not seen since this one has started. There can be {what} once all members have shown that they know them.");
+            var what = level switch
+            {
+                FeatureLevel.Topics => "topics",
+                FeatureLevel.Members => "users",
+                FeatureLevel.Restores => "restored sequences",
+                _ => "numbers with a format",
+            };
+            return new Failure(
+                FailureKind.NotDone,
+                old.IsSeen
+                    ? $"Member {old.Member} runs a version that knows no {what}. Update it, then they can be used."
+                    : $"Member {old.Member} was not seen since this one has started. There can be {what} once all members have shown that they know them."
+            );
         }
 
-        var refusal = _order.Submit(new SubmitInput(Nobody.Instance, new RaiseLevelCommand(level), Session: null, Instant.Forever));
+        var refusal = _order.Submit(
+            new SubmitInput(Nobody.Instance, new RaiseLevelCommand(level), Session: null, Instant.Forever)
+        );
         _raisedTo = refusal is null ? level : _raisedTo; // What comes behind it from this member is ordered behind it.
         return refusal;
     }
@@ -463,12 +551,8 @@ public sealed class Member
     {
         public static Nobody Instance { get; } = new();
 
-        public void Done(in CommandResult result)
-        {
-        }
+        public void Done(in CommandResult result) { }
 
-        public void Failed(in Failure failure)
-        {
-        }
+        public void Failed(in Failure failure) { }
     }
 }

@@ -5,13 +5,16 @@ using Ordo.State;
 namespace Ordo.Node;
 
 /// <summary>What a turn wants done; valid until the next turn.</summary>
-/// <remarks>The shell writes <see cref="Persist"/>, sends <see cref="Messages"/>, has the turn ended, answers callers, and only then
-/// starts the next turn. Everything a message asserts is flushed already; everything an answer says is flushed on a majority.</remarks>
+/// <remarks>The shell writes <see cref="Persist"/>, sends <see cref="Messages"/>, has the turn ended, answers callers,
+/// and only then starts the next turn. Everything a message asserts is flushed already; everything an answer says is
+/// flushed on a majority.</remarks>
 public sealed class MemberEffects
 {
     private (int Results, int CommandFailures, int Reads, int ReadFailures) _told;
 
-    /// <summary>One record to write and flush; then comes <see cref="PersistedInput"/>. One is under way at a time.</summary>
+    /// <summary>
+    /// One record to write and flush; then comes <see cref="PersistedInput"/>. One is under way at a time.
+    /// </summary>
     public LogRecord? Persist { get; set; }
 
     public List<(MemberId To, PeerMessage Message)> Messages { get; } = [];
@@ -25,7 +28,9 @@ public sealed class MemberEffects
     /// <summary>A snapshot to verify and write beside the loop; then comes <see cref="SnapshotSavedInput"/>.</summary>
     public SnapshotToSave? SaveSnapshot { get; set; }
 
-    /// <summary>Read the next piece of what is on the disk again; <see cref="DamageInput"/> comes if it is damaged.</summary>
+    /// <summary>
+    /// Read the next piece of what is on the disk again; <see cref="DamageInput"/> comes if it is damaged.
+    /// </summary>
     public bool ReadsAgain { get; set; }
 
     /// <summary>Open the newest snapshot; then comes <see cref="SnapshotOpenedInput"/>.</summary>
@@ -37,8 +42,8 @@ public sealed class MemberEffects
     /// <summary>Close the open snapshot.</summary>
     public bool SnapshotDone { get; set; }
 
-    /// <summary>Write these parts of the leader's snapshot, and read them into a state; then come <see cref="PartTakenInput"/> and, behind
-    /// the last one, <see cref="SnapshotInstalledInput"/>.</summary>
+    /// <summary>Write these parts of the leader's snapshot, and read them into a state; then come
+    /// <see cref="PartTakenInput"/> and, behind the last one, <see cref="SnapshotInstalledInput"/>.</summary>
     public List<SnapshotPart> SnapshotParts { get; } = [];
 
     /// <summary>Other members take part from now on: connect to them, and to nobody else.</summary>
@@ -47,7 +52,9 @@ public sealed class MemberEffects
     /// <summary>When the member wants a turn even if nothing happens.</summary>
     public Instant NextTurn { get; set; }
 
-    /// <summary>Hands results, failures and reads to their callers; called again after one has thrown, it goes on behind it.</summary>
+    /// <summary>
+    /// Hands results, failures and reads to their callers; called again after one has thrown, it goes on behind it.
+    /// </summary>
     public void Answer(OrdoState state)
     {
         while (_told.Results < Results.Count)
@@ -100,13 +107,18 @@ public sealed record SnapshotToSave(LogIndex Index, Term Term, StateImage Image,
 /// <summary>What a member tells the others of itself, now and then.</summary>
 /// <param name="Flushed">Its start, and the newest record that is flushed (PROMISES 9).</param>
 /// <param name="Hash">The hash of its state after <paramref name="Applied"/> (PROMISES 9b).</param>
-public sealed record MemberStatus(
-    OrderRole Role, LogIndex Applied, AgeWord Age, Incarnation Flushed, StateHash Hash) : PeerMessage;
+public sealed record MemberStatus(OrderRole Role, LogIndex Applied, AgeWord Age, Incarnation Flushed, StateHash Hash)
+    : PeerMessage;
 
-/// <summary>Commands of one origin, in a row from number <paramref name="First"/>, on their way to the leader.</summary>
-public sealed record ForwardedCommands(ulong Boot, ulong First, IReadOnlyList<ReadOnlyMemory<byte>> Commands) : PeerMessage;
+/// <summary>
+/// Commands of one origin, in a row from number <paramref name="First"/>, on their way to the leader.
+/// </summary>
+public sealed record ForwardedCommands(ulong Boot, ulong First, IReadOnlyList<ReadOnlyMemory<byte>> Commands)
+    : PeerMessage;
 
 /// <summary>The leader has taken the origin's commands only up to the one before <paramref name="Expected"/>.</summary>
-/// <param name="Missing">Earlier commands are missing: they are sent again at once. Otherwise the leader takes none at the moment.</param>
+/// <param name="Missing">
+/// Earlier commands are missing: they are sent again at once. Otherwise the leader takes none at the moment.
+/// </param>
 /// <param name="Reason">What to tell clients meanwhile; null when waiting is enough.</param>
 public sealed record ForwardRefused(ulong Boot, ulong Expected, bool Missing, string? Reason) : PeerMessage;

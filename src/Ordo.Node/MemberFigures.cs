@@ -5,7 +5,9 @@ namespace Ordo.Node;
 /// <summary>Where a member stands after a turn, in plain numbers. A value, so that each turn can leave one.</summary>
 /// <param name="Leader">The member that leads; 0 while none is known.</param>
 /// <param name="Leaders">How many leaders this member has followed or been.</param>
-/// <param name="IdsGiven">Ids of the whole cluster, as this member has applied them since it started; messages alike.</param>
+/// <param name="IdsGiven">
+/// Ids of the whole cluster, as this member has applied them since it started; messages alike.
+/// </param>
 public readonly record struct MemberFigures(
     OrderRole Role,
     int Leader,
@@ -24,4 +26,5 @@ public readonly record struct MemberFigures(
     long TopicBytes,
     long IdsGiven,
     long MessagesPublished,
-    bool DiskHasRoom);
+    bool DiskHasRoom
+);

@@ -8,7 +8,8 @@ namespace Ordo.Node;
 public abstract record MemberInput;
 
 /// <summary>A client's command; when the deadline passes it fails.</summary>
-public sealed record SubmitInput(ICommandCaller Caller, Command Command, SessionPlace? Session, Instant Deadline) : MemberInput;
+public sealed record SubmitInput(ICommandCaller Caller, Command Command, SessionPlace? Session, Instant Deadline)
+    : MemberInput;
 
 /// <summary>A client's read: linearizable, or of whatever this member has.</summary>
 public sealed record ReadInput(IReadCaller Caller, bool Local, Instant Deadline) : MemberInput;
@@ -30,7 +31,9 @@ public sealed record ChangeInput(ICommandCaller Caller, MemberChange Change) : M
 /// <summary>A peer has found that its directory is an older copy.</summary>
 public sealed record OldCopyInput(MemberId Peer) : MemberInput;
 
-/// <summary>The batch under way is flushed, as a record; <paramref name="HasRoom"/>: the disk has room for more (PROMISES 7).</summary>
+/// <summary>
+/// The batch under way is flushed, as a record; <paramref name="HasRoom"/>: the disk has room for more (PROMISES 7).
+/// </summary>
 public sealed record PersistedInput(long Mark, ulong Record, bool HasRoom) : MemberInput;
 
 /// <summary>The disk has room again, or has none left.</summary>
@@ -58,7 +61,9 @@ public sealed record PartTakenInput(LogIndex Index, long End) : MemberInput;
 /// <summary>A snapshot from the leader is durable here, and this is its state.</summary>
 public sealed record SnapshotInstalledInput(LogIndex Index, Term Term, OrdoState State) : MemberInput;
 
-/// <summary>A snapshot from the leader found no room on the disk: it was not installed, and comes again after a while.</summary>
+/// <summary>
+/// A snapshot from the leader found no room on the disk: it was not installed, and comes again after a while.
+/// </summary>
 public sealed record SnapshotNotInstalledInput(LogIndex Index) : MemberInput;
 
 /// <summary>Hand leadership to another member, if this one leads; none named: to whoever suits best.</summary>

@@ -3,21 +3,30 @@ using Ordo.Machine;
 
 namespace Ordo.Node;
 
-/// <summary>One start of a member over its directory, and a record of its log: the first it wrote, or the newest flushed one.</summary>
+/// <summary>
+/// One start of a member over its directory, and a record of its log: the first it wrote, or the newest flushed one.
+/// </summary>
 public readonly record struct Incarnation(ulong Boot, ulong Record)
 {
-    /// <summary>So many bits are random, so that starts over copies of one directory differ (PROMISES 9); the others count.</summary>
+    /// <summary>
+    /// So many bits are random, so that starts over copies of one directory differ (PROMISES 9); the others count.
+    /// </summary>
     private const int RandomBits = 24;
 
-    /// <summary>How often the members of a cluster can change: the highest bits of a boot number tell the life of its member.</summary>
+    /// <summary>
+    /// How often the members of a cluster can change: the highest bits of a boot number tell the life of its member.
+    /// </summary>
     public const int MaxLife = 0xF_FFFF;
 
     private const int LifeAt = 44; // Below it are the random bits, and a million starts.
 
-    /// <summary>Every boot number of a life is above this one, and so above those of the lives before (PROMISES 12).</summary>
+    /// <summary>
+    /// Every boot number of a life is above this one, and so above those of the lives before (PROMISES 12).
+    /// </summary>
     public static ulong FirstBoot(MemberId member) => (ulong)member.Life << LifeAt;
 
-    public static ulong NextBoot(ulong last, uint random) => (((last >> RandomBits) + 1) << RandomBits) | (random & ((1u << RandomBits) - 1));
+    public static ulong NextBoot(ulong last, uint random) =>
+        (((last >> RandomBits) + 1) << RandomBits) | (random & ((1u << RandomBits) - 1));
 
     internal void Write(ByteWriter writer)
     {
@@ -28,27 +37,40 @@ public readonly record struct Incarnation(ulong Boot, ulong Record)
     internal static Incarnation Read(ref ByteReader reader) => new(reader.Var(), reader.Var());
 }
 
-/// <summary>What a member writes with each record of its log: the cluster's age, and what the others have shown to have flushed.</summary>
+/// <summary>
+/// What a member writes with each record of its log: the cluster's age, and what the others have shown to have flushed.
+/// </summary>
 public sealed record MemberNotes(AgeNote Age, FrozenDictionary<MemberId, Incarnation> Others)
 {
     public static MemberNotes None { get; } = new(default, FrozenDictionary<MemberId, Incarnation>.Empty);
 
     public MemberNotes With(AgeNote age) => age == Age ? this : this with { Age = age };
 
-    /// <summary>The same with what another member has flushed, if that is news; messages of its earlier starts may come late.</summary>
+    /// <summary>
+    /// The same with what another member has flushed, if that is news; messages of its earlier starts may come late.
+    /// </summary>
     public MemberNotes With(MemberId member, Incarnation flushed)
     {
         member = member.Number; // A later life has higher boot numbers.
         var known = Others.GetValueOrDefault(member);
         return (flushed.Boot, flushed.Record).CompareTo((known.Boot, known.Record)) <= 0
             ? this
-            : this with { Others = new Dictionary<MemberId, Incarnation>(Others) { [member] = flushed }.ToFrozenDictionary() };
+            : this with
+            {
+                Others = new Dictionary<MemberId, Incarnation>(Others) { [member] = flushed }.ToFrozenDictionary(),
+            };
     }
 
-    /// <summary>The same without a member that ran over an old copy: what it told then is not in its newest directory.</summary>
-    public MemberNotes Without(MemberId member) => Others.ContainsKey(member.Number)
-        ? this with { Others = Others.Where(other => other.Key != member.Number).ToFrozenDictionary() }
-        : this;
+    /// <summary>
+    /// The same without a member that ran over an old copy: what it told then is not in its newest directory.
+    /// </summary>
+    public MemberNotes Without(MemberId member) =>
+        Others.ContainsKey(member.Number)
+            ? this with
+            {
+                Others = Others.Where(other => other.Key != member.Number).ToFrozenDictionary(),
+            }
+            : this;
 
     /// <summary>What another member has shown to have flushed; the default when nothing is known.</summary>
     public Incarnation Of(MemberId member) => Others.GetValueOrDefault(member.Number);

@@ -10,7 +10,9 @@ public sealed record MemberOptions
     /// <summary>Whether it speaks TLS to members that do.</summary>
     public bool IsSecure { get; init; }
 
-    /// <summary>The most commands that wait here; more are refused as busy. Four times the largest load that is measured.</summary>
+    /// <summary>
+    /// The most commands that wait here; more are refused as busy. Four times the largest load that is measured.
+    /// </summary>
     public int MaxPendingCommands { get; init; } = 16_384;
 
     /// <summary>The most bytes of commands that left this member without a result yet.</summary>
@@ -18,13 +20,17 @@ public sealed record MemberOptions
 
     public int MaxPendingReads { get; init; } = 16_384;
 
-    /// <summary>Who belonged to the cluster when this member joined it, with what the configuration says of their addresses.</summary>
+    /// <summary>
+    /// Who belonged to the cluster when this member joined it, with what the configuration says of their addresses.
+    /// </summary>
     public required Roster Roster { get; init; }
 
     /// <summary>The most bytes of commands in one forwarded message; one larger command travels alone.</summary>
     public int MaxForwardBytes { get; init; } = 512 * 1024;
 
-    /// <summary>How much is delivered between two snapshots: less than a second of replay, and twice that as log on disk.</summary>
+    /// <summary>
+    /// How much is delivered between two snapshots: less than a second of replay, and twice that as log on disk.
+    /// </summary>
     public long SnapshotEveryBytes { get; init; } = 16L * 1024 * 1024;
 
     /// <summary>How many bytes this member lets all topics have, when it takes a message.</summary>

@@ -6,8 +6,9 @@ using Ordo.Storage;
 namespace Ordo.Node;
 
 /// <summary>What a member keeps on its disk, in its own words: the records of its log, and its snapshots.</summary>
-/// <remarks>The log belongs to one thread (production) or to the world's loop (simulator); snapshots may be written and read on
-/// another one meanwhile. When one cannot be written, for want of room or because of a stop, the one before stays.</remarks>
+/// <remarks>The log belongs to one thread (production) or to the world's loop (simulator); snapshots may be written and
+/// read on another one meanwhile. When one cannot be written, for want of room or because of a stop, the one before
+/// stays.</remarks>
 public sealed class MemberStorage : IDisposable
 {
     private const int MaxPartBytes = 1024 * 1024; // Of a snapshot in memory; less where segments of the log are smaller.
@@ -41,11 +42,20 @@ public sealed class MemberStorage : IDisposable
         _log = WriteAheadLog.Open(disk, identity, options, (number, generation, payload) =>
         {
             var record = LogRecord.TryRead(payload.ToArray())
-                ?? throw new MemberInvariantException($"Record {number} of the log is whole, but makes no sense to this version.");
+                ?? throw new MemberInvariantException(
+                    $"Record {number} of the log is whole, but makes no sense to this version."
+                );
             replay.Add(record);
             Note(generation, record);
         });
-        Recovered = replay.Finish(_snapshots.Newest is { } newest ? PartOf(newest, offset: 0, default) : null, state, identity.Member, _log.LastRecord + 1, random, firstBoot);
+        Recovered = replay.Finish(
+            _snapshots.Newest is { } newest ? PartOf(newest, offset: 0, default) : null,
+            state,
+            identity.Member,
+            _log.LastRecord + 1,
+            random,
+            firstBoot
+        );
     }
 
     /// <summary>What was found at start. The new boot number is durable.</summary>
@@ -58,15 +68,29 @@ public sealed class MemberStorage : IDisposable
     /// <summary>Whether the next batch can be written for certain.</summary>
     public bool HasRoom => !_diskFull || _log.HasRoomFor(_largestBatchBytes);
 
-    /// <summary>Reads what the directory holds, and makes the next boot number durable with <paramref name="random"/> in it.</summary>
+    /// <summary>
+    /// Reads what the directory holds, and makes the next boot number durable with <paramref name="random"/> in it.
+    /// </summary>
     /// <param name="firstBoot">That of the member's life (<see cref="Incarnation.FirstBoot"/>).</param>
-    public static MemberStorage Open(IDisk disk, LogIdentity identity, WalOptions options, uint random, ulong firstBoot = 0)
+    public static MemberStorage Open(
+        IDisk disk,
+        LogIdentity identity,
+        WalOptions options,
+        uint random,
+        ulong firstBoot = 0
+    )
     {
         var storage = new MemberStorage(disk, identity, options, random, firstBoot);
         var order = storage.Recovered.Order;
-        var last = order.Entries.Length > 0 ? order.Entries.Span[^1] : new Entry(order.SnapshotIndex, order.SnapshotTerm, default, default);
+        var last =
+            order.Entries.Length > 0
+                ? order.Entries.Span[^1]
+                : new Entry(order.SnapshotIndex, order.SnapshotTerm, default, default);
         var boot = new LogRecord(
-            new PersistBatch(Mark: 0, order.Term, order.Vote, last.Index, last.Term, default, order.Commit), storage.Recovered.Start.Boot, storage.Recovered.Notes);
+            new PersistBatch(Mark: 0, order.Term, order.Vote, last.Index, last.Term, default, order.Commit),
+            storage.Recovered.Start.Boot,
+            storage.Recovered.Notes
+        );
         if (!storage.TryWrite(boot))
         {
             storage.Dispose();
@@ -77,7 +101,9 @@ public sealed class MemberStorage : IDisposable
         return storage;
     }
 
-    /// <summary>Writes one batch, to be followed by <see cref="Flush"/>. False when the disk is full: nothing was written.</summary>
+    /// <summary>
+    /// Writes one batch, to be followed by <see cref="Flush"/>. False when the disk is full: nothing was written.
+    /// </summary>
     public bool TryWrite(LogRecord record)
     {
         WriteAheadLog.StartRecord(_record);
@@ -106,7 +132,9 @@ public sealed class MemberStorage : IDisposable
     public void Seal() => _log.Seal();
 
     /// <summary>Frees the segments that hold nothing behind a durable snapshot.</summary>
-    /// <remarks>A damaged one goes too when no more is written to it: term and vote stand in the next one before (PROMISES 8).</remarks>
+    /// <remarks>
+    /// A damaged one goes too when no more is written to it: term and vote stand in the next one before (PROMISES 8).
+    /// </remarks>
     public void ReleaseUpTo(LogIndex snapshot)
     {
         if (_log.IsDamaged && _newest.Last <= snapshot && _last is { } last && TryWrite(last.WithoutEntries()))
@@ -122,8 +150,12 @@ public sealed class MemberStorage : IDisposable
         _log.ReleaseBefore(_segments.TryPeek(out var first) ? first.Generation : _newest.Generation);
     }
 
-    /// <summary>Reads the next piece of everything that is on the disk again. It may run beside all other work.</summary>
-    /// <exception cref="DamagedException">There is something else than was written. The state in memory still makes up for it.</exception>
+    /// <summary>
+    /// Reads the next piece of everything that is on the disk again. It may run beside all other work.
+    /// </summary>
+    /// <exception cref="DamagedException">
+    /// There is something else than was written. The state in memory still makes up for it.
+    /// </exception>
     public void ReadAgain()
     {
         _piece ??= new byte[Math.Min(PieceBytes, _partBytes)];
@@ -171,17 +203,18 @@ public sealed class MemberStorage : IDisposable
         }
 
         _snapshots.Save((ulong)snapshot.Index.Value, (ulong)snapshot.Term.Value, writer => snapshot.Image.Write(piece =>
-        {
-            stop.ThrowIfCancellationRequested();
-            writer.Write(piece);
-        }));
+            {
+                stop.ThrowIfCancellationRequested();
+                writer.Write(piece);
+            }));
     }
 
     /// <summary>Opens the newest snapshot for <see cref="ReadPart"/>, and says which one it is.</summary>
     public SnapshotPart OpenSnapshot()
     {
         CloseSnapshot();
-        _open = _snapshots.TryOpenNewest() ?? throw new MemberInvariantException("A snapshot is asked for before there is one.");
+        _open = _snapshots.TryOpenNewest()
+            ?? throw new MemberInvariantException("A snapshot is asked for before there is one.");
         return PartOf(_open.Info, offset: 0, default);
     }
 
@@ -218,7 +251,9 @@ public sealed class MemberStorage : IDisposable
         }
     }
 
-    /// <summary>Takes the next part of a snapshot of the leader. False: it belongs to one that is of no use any more.</summary>
+    /// <summary>
+    /// Takes the next part of a snapshot of the leader. False: it belongs to one that is of no use any more.
+    /// </summary>
     /// <param name="state">With the last part, which makes the snapshot durable: its state.</param>
     public bool TryTake(SnapshotPart part, out OrdoState? state, CancellationToken stop = default)
     {
@@ -276,7 +311,7 @@ public sealed class MemberStorage : IDisposable
 
         var state = new StateLoader();
         var bytes = new byte[_partBytes];
-        for (var offset = 0L; offset < reader.Info.Length;)
+        for (var offset = 0L; offset < reader.Info.Length; )
         {
             var count = reader.Read(offset, bytes);
             state.Feed(bytes.AsSpan(0, count));

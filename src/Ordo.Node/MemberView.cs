@@ -4,7 +4,9 @@ using Ordo.State;
 
 namespace Ordo.Node;
 
-/// <summary>The monotonic instant of a turn, and the wall clock, which tells how long a member did not run (PROMISES 4).</summary>
+/// <summary>
+/// The monotonic instant of a turn, and the wall clock, which tells how long a member did not run (PROMISES 4).
+/// </summary>
 public readonly record struct TurnTime(Instant Now, long UnixMs)
 {
     /// <summary>The instant by which the cluster gets older: the same, but where a test moves it by hand.</summary>

@@ -24,7 +24,9 @@ internal sealed class OriginQueue(MemberId self, ulong boot, MemberOptions optio
 
     private sealed record Pending(ulong Number, SubmitInput Input, ReadOnlyMemory<byte> Envelope)
     {
-        /// <summary>The caller was told that the outcome is unknown; the command stays, because its number must be filled.</summary>
+        /// <summary>
+        /// The caller was told that the outcome is unknown; the command stays, because its number must be filled.
+        /// </summary>
         public bool GivenUp { get; set; }
     }
 
@@ -33,12 +35,15 @@ internal sealed class OriginQueue(MemberId self, ulong boot, MemberOptions optio
     /// <summary>How many commands have no number yet.</summary>
     public int WaitingCount => _waiting.Count;
 
-    /// <summary>Whether <see cref="TakeUnsent"/> has something to give, or would have after <see cref="NumberWaiting"/>.</summary>
+    /// <summary>
+    /// Whether <see cref="TakeUnsent"/> has something to give, or would have after <see cref="NumberWaiting"/>.
+    /// </summary>
     public bool HasUnsent => _waiting.Count > 0 || (_head < _numbered.Count && _sentUpTo < _numbered[^1].Number);
 
     private ulong FirstNumber => _head < _numbered.Count ? _numbered[_head].Number : _nextNumber;
 
-    public Instant NextTimer => _head < _numbered.Count ? Instant.Min(_nextDeadline, _progressAt + options.ResendAfter) : _nextDeadline;
+    public Instant NextTimer =>
+        _head < _numbered.Count ? Instant.Min(_nextDeadline, _progressAt + options.ResendAfter) : _nextDeadline;
 
     public Failure? Add(SubmitInput input)
     {
@@ -49,7 +54,10 @@ internal sealed class OriginQueue(MemberId self, ulong boot, MemberOptions optio
 
         if (Count >= options.MaxPendingCommands || _bytes + _waitingBytes > options.MaxPendingBytes)
         {
-            return new Failure(FailureKind.NotDone, $"Busy: {Count} commands wait at this member. Retry after a moment.");
+            return new Failure(
+                FailureKind.NotDone,
+                $"Busy: {Count} commands wait at this member. Retry after a moment."
+            );
         }
 
         _waiting.Enqueue(input);
@@ -58,7 +66,9 @@ internal sealed class OriginQueue(MemberId self, ulong boot, MemberOptions optio
         return null;
     }
 
-    /// <summary>Gives every waiting command its number and its bytes; called when there is somebody to order them.</summary>
+    /// <summary>
+    /// Gives every waiting command its number and its bytes; called when there is somebody to order them.
+    /// </summary>
     public void NumberWaiting(long clockMs)
     {
         if (_waiting.Count == 0)
@@ -71,7 +81,14 @@ internal sealed class OriginQueue(MemberId self, ulong boot, MemberOptions optio
         var first = _nextNumber;
         foreach (var input in _waiting)
         {
-            CommandCodec.Encode(_writer, new Origin(self, boot, _nextNumber++), timeMs: 0, input.Session, input.Command, new Taken(clockMs, options.TopicRoom)); // The time is the leader's to say.
+            CommandCodec.Encode(
+                _writer,
+                new Origin(self, boot, _nextNumber++),
+                timeMs: 0,
+                input.Session,
+                input.Command,
+                new Taken(clockMs, options.TopicRoom)
+            ); // The time is the leader's to say.
             _ends.Add(_writer.Length);
         }
 
@@ -87,7 +104,9 @@ internal sealed class OriginQueue(MemberId self, ulong boot, MemberOptions optio
         _waitingBytes = 0;
     }
 
-    /// <summary>The next commands to send, as many as one message takes; null when all are sent. They count as sent.</summary>
+    /// <summary>
+    /// The next commands to send, as many as one message takes; null when all are sent. They count as sent.
+    /// </summary>
     public ForwardedCommands? TakeUnsent(Instant now)
     {
         var place = _head + (_sentUpTo >= FirstNumber ? (int)(_sentUpTo + 1 - FirstNumber) : 0);
@@ -121,7 +140,9 @@ internal sealed class OriginQueue(MemberId self, ulong boot, MemberOptions optio
         _refused = null;
     }
 
-    /// <summary>The leader did not take the last commands: missing ones are sent at once, the others when they made no progress.</summary>
+    /// <summary>
+    /// The leader did not take the last commands: missing ones are sent at once, the others when they made no progress.
+    /// </summary>
     public void Refused(ForwardRefused refused)
     {
         if (refused.Boot != boot)
@@ -170,8 +191,15 @@ internal sealed class OriginQueue(MemberId self, ulong boot, MemberOptions optio
             }
             else
             {
-                effects.CommandFailures.Add((covered.Input.Caller, new Failure(
-                    FailureKind.Unknown, "This member caught up by a snapshot, which does not hold the answer. Retry with the same key.")));
+                effects.CommandFailures.Add(
+                    (
+                        covered.Input.Caller,
+                        new Failure(
+                            FailureKind.Unknown,
+                            "This member caught up by a snapshot, which does not hold the answer. Retry with the same key."
+                        )
+                    )
+                );
             }
         }
     }
@@ -201,8 +229,15 @@ internal sealed class OriginQueue(MemberId self, ulong boot, MemberOptions optio
         foreach (var pending in _numbered.Skip(_head).Where(pending => !pending.GivenUp))
         {
             pending.GivenUp = true;
-            effects.CommandFailures.Add((pending.Input.Caller, new Failure(
-                FailureKind.Unknown, $"{reason} Whether it took effect was not seen here: keep its key.")));
+            effects.CommandFailures.Add(
+                (
+                    pending.Input.Caller,
+                    new Failure(
+                        FailureKind.Unknown,
+                        $"{reason} Whether it took effect was not seen here: keep its key."
+                    )
+                )
+            );
         }
 
         foreach (var input in _waiting)
@@ -231,8 +266,15 @@ internal sealed class OriginQueue(MemberId self, ulong boot, MemberOptions optio
             }
 
             pending.GivenUp = true;
-            effects.CommandFailures.Add((pending.Input.Caller, new Failure(
-                FailureKind.Unknown, "The outcome was not seen before the deadline; the command may still take effect. Retry with the same key.")));
+            effects.CommandFailures.Add(
+                (
+                    pending.Input.Caller,
+                    new Failure(
+                        FailureKind.Unknown,
+                        "The outcome was not seen before the deadline; the command may still take effect. Retry with the same key."
+                    )
+                )
+            );
         }
     }
 
@@ -249,8 +291,15 @@ internal sealed class OriginQueue(MemberId self, ulong boot, MemberOptions optio
             }
 
             _waitingBytes -= input.Command.Bytes;
-            effects.CommandFailures.Add((input.Caller, new Failure(
-                FailureKind.NotDone, "No leader was found before the deadline. Retry; if it stays so, see whether a majority of members runs.")));
+            effects.CommandFailures.Add(
+                (
+                    input.Caller,
+                    new Failure(
+                        FailureKind.NotDone,
+                        "No leader was found before the deadline. Retry; if it stays so, see whether a majority of members runs."
+                    )
+                )
+            );
         }
     }
 

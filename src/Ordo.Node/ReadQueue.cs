@@ -4,7 +4,9 @@ using Ordo.Ordering.Raft;
 
 namespace Ordo.Node;
 
-/// <summary>The linearizable reads of this member's clients, run once the state has reached the index that a barrier gave.</summary>
+/// <summary>
+/// The linearizable reads of this member's clients, run once the state has reached the index that a barrier gave.
+/// </summary>
 internal sealed class ReadQueue(ulong boot, MemberOptions options)
 {
     private const int MaxBarriers = 2; // One on its way and one behind it keep the line busy; more would only split the batches.
@@ -13,7 +15,8 @@ internal sealed class ReadQueue(ulong boot, MemberOptions options)
     private readonly PriorityQueue<ReadInput, long> _confirmed = new();
     private List<ReadInput> _gathered = []; // A read joins only a barrier that is asked for after it came.
 
-    // An answer to a barrier of an earlier life of this member must not pass one of this life: tickets start with the boot number.
+    // An answer to a barrier of an earlier life of this member must not pass one of this life: tickets start with the
+    // boot number.
     private long _ticket = (long)(boot << 32);
     private Instant _nextDeadline = Instant.Forever;
 
@@ -21,7 +24,8 @@ internal sealed class ReadQueue(ulong boot, MemberOptions options)
 
     public int Count { get; private set; }
 
-    public Instant NextTimer => _asked.Count > 0 ? Instant.Min(_nextDeadline, _asked[0].AskedAt + options.ResendAfter) : _nextDeadline;
+    public Instant NextTimer =>
+        _asked.Count > 0 ? Instant.Min(_nextDeadline, _asked[0].AskedAt + options.ResendAfter) : _nextDeadline;
 
     public bool TryAdd(ReadInput read)
     {
@@ -108,7 +112,11 @@ internal sealed class ReadQueue(ulong boot, MemberOptions options)
 
     public void Abandon(MemberEffects effects)
     {
-        foreach (var read in _gathered.Concat(_asked.SelectMany(group => group.Reads)).Concat(_confirmed.UnorderedItems.Select(item => item.Element)))
+        foreach (
+            var read in _gathered
+                .Concat(_asked.SelectMany(group => group.Reads))
+                .Concat(_confirmed.UnorderedItems.Select(item => item.Element))
+        )
         {
             effects.ReadFailures.Add((read.Caller, new Failure(FailureKind.NotDone, Member.Stopping)));
         }
@@ -127,7 +135,8 @@ internal sealed class ReadQueue(ulong boot, MemberOptions options)
         }
     }
 
-    private void ExpireIn(List<ReadInput> reads, Instant now, MemberEffects effects) => reads.RemoveAll(read => ExpireOne(read, now, effects));
+    private void ExpireIn(List<ReadInput> reads, Instant now, MemberEffects effects) =>
+        reads.RemoveAll(read => ExpireOne(read, now, effects));
 
     private bool ExpireOne(ReadInput read, Instant now, MemberEffects effects)
     {
@@ -138,8 +147,15 @@ internal sealed class ReadQueue(ulong boot, MemberOptions options)
         }
 
         Count--;
-        effects.ReadFailures.Add((read.Caller, new Failure(
-            FailureKind.NotDone, "No majority confirmed the read before the deadline. Retry, or read what this member has: with the level local.")));
+        effects.ReadFailures.Add(
+            (
+                read.Caller,
+                new Failure(
+                    FailureKind.NotDone,
+                    "No majority confirmed the read before the deadline. Retry, or read what this member has: with the level local."
+                )
+            )
+        );
         return true;
     }
 

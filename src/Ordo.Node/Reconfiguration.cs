@@ -7,8 +7,9 @@ namespace Ordo.Node;
 /// <param name="Member">The number of the member that is meant.</param>
 public abstract record MemberChange(int Member)
 {
-
-    /// <summary>A member that has just been started joins, with a vote once it has caught up, or as a learner for good.</summary>
+    /// <summary>
+    /// A member that has just been started joins, with a vote once it has caught up, or as a learner for good.
+    /// </summary>
     public sealed record Add(Hello Newcomer, bool IsLearner) : MemberChange(Newcomer.From.Value);
 
     /// <summary>A learner gets a vote.</summary>
@@ -21,17 +22,24 @@ public abstract record MemberChange(int Member)
     public sealed record Replace(int Member) : MemberChange(Member);
 }
 
-/// <summary>The roster in force, and what a leader does about it: one step at a time, each a roster that is ordered (thesis §4).</summary>
-/// <remarks>A member that is to vote comes by steps: awaited, learner, voter. Each stands in the roster, so that whoever leads then goes
-/// on with the next. The vote of a lost directory is gone for good before the new one takes part: no two with one number count.</remarks>
+/// <summary>
+/// The roster in force, and what a leader does about it: one step at a time, each a roster that is ordered (thesis §4).
+/// </summary>
+/// <remarks>A member that is to vote comes by steps: awaited, learner, voter. Each stands in the roster, so that
+/// whoever leads then goes on with the next. The vote of a lost directory is gone for good before the new one takes
+/// part: no two with one number count.</remarks>
 /// <param name="isSecure">Whether this member speaks TLS to others.</param>
 internal sealed class Reconfiguration(MemberId self, Roster roster, bool isSecure)
 {
-    /// <summary>How long a word of somebody says that it is there: members tell how they stand twice a second.</summary>
+    /// <summary>
+    /// How long a word of somebody says that it is there: members tell how they stand twice a second.
+    /// </summary>
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(2);
 
-    private const string Busy = "Another change of the members is under way. See 'ordo cluster status', and ask again when it is done.";
-    private const string NotSeen = "Another member leads now, and may or may not have made the change. See 'ordo cluster status'.";
+    private const string Busy =
+        "Another change of the members is under way. See 'ordo cluster status', and ask again when it is done.";
+    private const string NotSeen =
+        "Another member leads now, and may or may not have made the change. See 'ordo cluster status'.";
 
     private readonly Dictionary<int, (Hello Hello, Instant At)> _greetings = [];
     private readonly Dictionary<MemberId, Instant> _heard = [];
@@ -59,19 +67,31 @@ internal sealed class Reconfiguration(MemberId self, Roster roster, bool isSecur
     public void Lost(MemberId member) => _heard.Remove(member);
 
     /// <summary>The members besides this one that do not know a feature level, or have not been seen.</summary>
-    public IEnumerable<(MemberId Member, bool IsSeen)> Behind(int level, int assumed = 0) => Roster.Seats
-        .Where(seat => !seat.IsAwaited && seat.Id != self && _levels.GetValueOrDefault(seat.Id, assumed) < level)
-        .Select(seat => (seat.Id, _levels.ContainsKey(seat.Id)));
+    public IEnumerable<(MemberId Member, bool IsSeen)> Behind(int level, int assumed = 0) =>
+        Roster
+            .Seats.Where(seat =>
+                !seat.IsAwaited && seat.Id != self && _levels.GetValueOrDefault(seat.Id, assumed) < level
+            )
+            .Select(seat => (seat.Id, _levels.ContainsKey(seat.Id)));
 
     /// <summary>Somebody asks for a change, and hears when it is in force, or why it cannot be.</summary>
     public void Take(ChangeInput asked, Broadcast order, int level, Instant now, MemberEffects effects)
     {
         if (!order.MayOrder)
         {
-            effects.CommandFailures.Add((asked.Caller, new Failure(FailureKind.NotDone, order.Raft.Leader is { IsNone: false } leader && leader != self
-                ? leader == Formation.Carrier ? "Something else orders for this cluster: members come and go by the list in each one's ordo.json."
-                : $"Member {leader} leads, and this one does not. Send the request there."
-                : "No leader is ready: a majority of those who vote must run. See 'ordo cluster status'.")));
+            effects.CommandFailures.Add(
+                (
+                    asked.Caller,
+                    new Failure(
+                        FailureKind.NotDone,
+                        order.Raft.Leader is { IsNone: false } leader && leader != self
+                            ? leader == Formation.Carrier
+                                ? "Something else orders for this cluster: members come and go by the list in each one's ordo.json."
+                                : $"Member {leader} leads, and this one does not. Send the request there."
+                            : "No leader is ready: a majority of those who vote must run. See 'ordo cluster status'."
+                    )
+                )
+            );
             return;
         }
 
@@ -91,7 +111,9 @@ internal sealed class Reconfiguration(MemberId self, Roster roster, bool isSecur
         }
         else
         {
-            effects.CommandFailures.Add((asked.Caller, new Failure(FailureKind.NotDone, "The leader takes nothing at the moment. Retry.")));
+            effects.CommandFailures.Add(
+                (asked.Caller, new Failure(FailureKind.NotDone, "The leader takes nothing at the moment. Retry."))
+            );
         }
     }
 
@@ -138,43 +160,81 @@ internal sealed class Reconfiguration(MemberId self, Roster roster, bool isSecur
     {
         foreach (var seat in Roster.Seats)
         {
-            var greeting = _greetings.TryGetValue(seat.Id.Value, out var last) && now - last.At < Fresh ? last.Hello : null;
-            if (greeting is { IsDamaged: true } && greeting.Mark == seat.Mark && Awaiting(seat) is var without && StandsFirmly(without, order, level, now))
+            var greeting =
+                _greetings.TryGetValue(seat.Id.Value, out var last) && now - last.At < Fresh ? last.Hello : null;
+            if (
+                greeting is { IsDamaged: true }
+                && greeting.Mark == seat.Mark
+                && Awaiting(seat) is var without
+                && StandsFirmly(without, order, level, now)
+            )
             {
                 return without;
             }
 
-            if (seat.IsAwaited && greeting is { Roster: null, Level: >= FeatureLevel.Members } && greeting.Level >= level)
+            if (
+                seat.IsAwaited
+                && greeting is { Roster: null, Level: >= FeatureLevel.Members }
+                && greeting.Level >= level
+            )
             {
                 return Roster.With(At(greeting, seat with { Mark = greeting.Mark }));
             }
 
-            if (seat is { IsAwaited: false, Votes: false, IsToVote: true } && order.Raft.HasCaughtUp(seat.Id) && Roster.With(seat with { Votes = true }) is var next && SilentIn(next, now) is null)
+            if (
+                seat is { IsAwaited: false, Votes: false, IsToVote: true }
+                && order.Raft.HasCaughtUp(seat.Id)
+                && Roster.With(seat with { Votes = true }) is var next
+                && SilentIn(next, now) is null
+            )
             {
                 return next;
             }
         }
 
         // Once everybody speaks TLS, nobody needs to take anything else.
-        return !Roster.IsSecure && isSecure && Roster.Seats.All(seat => seat.Id == self || (_greetings.TryGetValue(seat.Id.Value, out var last) && last.Hello is { IsSecure: true } hello && hello.Mark == seat.Mark))
-            ? Roster with { IsSecure = true, Version = Roster.Version + 1 }
+        return
+            !Roster.IsSecure
+            && isSecure
+            && Roster.Seats.All(seat =>
+                seat.Id == self
+                || (
+                    _greetings.TryGetValue(seat.Id.Value, out var last)
+                    && last.Hello is { IsSecure: true } hello
+                    && hello.Mark == seat.Mark
+                )
+            )
+            ? Roster with
+            {
+                IsSecure = true,
+                Version = Roster.Version + 1,
+            }
             : null;
     }
 
-    /// <summary>Whether nobody has to decide: all others are what they are to be, and a majority of them has everything.</summary>
-    /// <remarks>One member after the other, so that what was acknowledged is never on fewer disks than a majority needs.</remarks>
+    /// <summary>
+    /// Whether nobody has to decide: all others are what they are to be, and a majority of them has everything.
+    /// </summary>
+    /// <remarks>
+    /// One member after the other, so that what was acknowledged is never on fewer disks than a majority needs.
+    /// </remarks>
     private bool StandsFirmly(Roster without, Broadcast order, int level, Instant now) =>
         Roster.Seats.All(seat => !seat.IsAwaited && seat.Votes == seat.IsToVote)
-        && 2 * without.Membership.Voters.Count(voter => voter == self || order.Raft.HasCaughtUp(voter)) > without.Membership.Voters.Count
+        && 2 * without.Membership.Voters.Count(voter => voter == self || order.Raft.HasCaughtUp(voter))
+            > without.Membership.Voters.Count
         && RefusalOf(without, level, now) is null;
 
     /// <summary>The roster without the directory of a member, for which another one is awaited.</summary>
-    private Roster Awaiting(Seat seat) => Roster.With(seat with { Id = NewLife(seat.Id.Value), Mark = Guid.Empty, Votes = false });
+    private Roster Awaiting(Seat seat) =>
+        Roster.With(seat with { Id = NewLife(seat.Id.Value), Mark = Guid.Empty, Votes = false });
 
     /// <summary>The seat with the addresses that its member tells.</summary>
-    private static Seat At(Hello greeting, Seat seat) => greeting.Peers.Length == 0 ? seat : seat with { Peers = greeting.Peers, Api = greeting.Api };
+    private static Seat At(Hello greeting, Seat seat) =>
+        greeting.Peers.Length == 0 ? seat : seat with { Peers = greeting.Peers, Api = greeting.Api };
 
-    /// <summary>The roster that a change makes, or null when it is so already; or one line that says why it cannot be.</summary>
+    /// <summary>
+    /// The roster that a change makes, or null when it is so already; or one line that says why it cannot be.
+    /// </summary>
     private (Roster? Next, string? Refusal) Next(MemberChange change, Broadcast order, int level, Instant now)
     {
         if (change is MemberChange.Add add)
@@ -185,19 +245,34 @@ internal sealed class Reconfiguration(MemberId self, Roster roster, bool isSecur
         var number = change.Member;
         if (Roster[number] is not { } seat)
         {
-            return (null, $"There is no member {number}; the cluster has {string.Join(", ", Roster.Seats.Select(other => other.Id))}.");
+            return (
+                null,
+                $"There is no member {number}; the cluster has {string.Join(", ", Roster.Seats.Select(other => other.Id))}."
+            );
         }
 
         return change switch
         {
             MemberChange.Promote when seat.IsToVote => (null, null),
-            MemberChange.Promote when !order.Raft.HasCaughtUp(seat.Id) => (null, $"Member {number} lacks the newest entries. Promote it once 'ordo cluster status' shows that it has caught up."),
+            MemberChange.Promote when !order.Raft.HasCaughtUp(seat.Id) => (
+                null,
+                $"Member {number} lacks the newest entries. Promote it once 'ordo cluster status' shows that it has caught up."
+            ),
             MemberChange.Promote => (Roster.With(seat with { Votes = true, IsToVote = true }), null),
-            MemberChange.Remove when seat.Votes && Roster.Membership.Voters.Count == 1 => (null, $"Member {number} has the only vote. Add another member first."),
+            MemberChange.Remove when seat.Votes && Roster.Membership.Voters.Count == 1 => (
+                null,
+                $"Member {number} has the only vote. Add another member first."
+            ),
             MemberChange.Remove => (Roster.Without(number), null),
             _ when seat.IsAwaited => (null, null),
-            _ when seat.Id == self || IsHeard(seat.Id, now) => (null, $"Member {number} is there with its directory: there is nothing to replace. To take it out of the cluster, run 'ordo cluster remove {number}'."),
-            _ when seat.Votes && Roster.Membership.Voters.Count == 1 => (null, $"Member {number} has the only vote: nobody else can say what it had."),
+            _ when seat.Id == self || IsHeard(seat.Id, now) => (
+                null,
+                $"Member {number} is there with its directory: there is nothing to replace. To take it out of the cluster, run 'ordo cluster remove {number}'."
+            ),
+            _ when seat.Votes && Roster.Membership.Voters.Count == 1 => (
+                null,
+                $"Member {number} has the only vote: nobody else can say what it had."
+            ),
             _ => (Awaiting(seat), null),
         };
     }
@@ -215,27 +290,42 @@ internal sealed class Reconfiguration(MemberId self, Roster roster, bool isSecur
 
         if (newcomer.Roster is { } other)
         {
-            return (null, other.Cluster == Roster.Cluster
-                ? $"Member {number} was removed from this cluster, and its directory cannot come back. Start it with an empty one, and add it again."
-                : $"Member {number} at {newcomer.Peers} belongs to another cluster, {other.Cluster}. Start it with an empty directory, and add it again.");
+            return (
+                null,
+                other.Cluster == Roster.Cluster
+                    ? $"Member {number} was removed from this cluster, and its directory cannot come back. Start it with an empty one, and add it again."
+                    : $"Member {number} at {newcomer.Peers} belongs to another cluster, {other.Cluster}. Start it with an empty directory, and add it again."
+            );
         }
 
         if (Roster[number] is { } taken)
         {
-            return (null, taken.IsAwaited
-                ? $"Member {number} is awaited, and joins by itself once it finds the others: name them in its configuration."
-                : $"There is a member {number} already. Start the new one with another number; or, if it has lost its directory, run 'ordo cluster replace {number}'.");
+            return (
+                null,
+                taken.IsAwaited
+                    ? $"Member {number} is awaited, and joins by itself once it finds the others: name them in its configuration."
+                    : $"There is a member {number} already. Start the new one with another number; or, if it has lost its directory, run 'ordo cluster replace {number}'."
+            );
         }
 
         return newcomer.Level < Math.Max(FeatureLevel.Members, level)
             ? (null, $"Member {number} runs an older version. Update it first.")
-            : (Roster.With(new Seat(NewLife(number), newcomer.Mark, Votes: false, !isLearner, newcomer.Peers, newcomer.Api)), null);
+            : (
+                Roster.With(
+                    new Seat(NewLife(number), newcomer.Mark, Votes: false, !isLearner, newcomer.Peers, newcomer.Api)
+                ),
+                null
+            );
     }
 
     /// <summary>Whoever stays must know of such changes, and of those who vote then a majority must be there.</summary>
     private string? RefusalOf(Roster next, int level, Instant now)
     {
-        if (level < FeatureLevel.Members && Behind(FeatureLevel.Members).FirstOrDefault(behind => next.Seats.Any(seat => seat.Id == behind.Member)) is { Member.IsNone: false } old)
+        if (
+            level < FeatureLevel.Members
+            && Behind(FeatureLevel.Members).FirstOrDefault(behind => next.Seats.Any(seat => seat.Id == behind.Member))
+                is { Member.IsNone: false } old
+        )
         {
             return old.IsSeen
                 ? $"Member {old.Member} runs a version whose members cannot change. Update it first."

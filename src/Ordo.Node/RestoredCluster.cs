@@ -13,12 +13,32 @@ public static class RestoredCluster
     /// <param name="others">The numbers of the others.</param>
     /// <param name="isSecure">Whether members speak TLS only: whoever greets in clear would get everything.</param>
     /// <param name="releases">From where on sequences go on.</param>
-    /// <param name="carried">The name of a cluster for which something else orders than its members; null for others.</param>
+    /// <param name="carried">
+    /// The name of a cluster for which something else orders than its members; null for others.
+    /// </param>
     /// <exception cref="MemberInvariantException">A sequence cannot go on there.</exception>
-    public static Roster Begin(OrdoState state, MemberId first, IEnumerable<int> others, bool isSecure, IReadOnlyList<ReleaseCommand> releases, DateTimeOffset now, string? carried = null)
+    public static Roster Begin(
+        OrdoState state,
+        MemberId first,
+        IEnumerable<int> others,
+        bool isSecure,
+        IReadOnlyList<ReleaseCommand> releases,
+        DateTimeOffset now,
+        string? carried = null
+    )
     {
-        var roster = carried is null ? Awaiting(first, others) with { IsSecure = isSecure }
-            : Formation.Under(carried, [first, .. others.Select(other => new MemberId(other)), Formation.Carrier], new DirectoryIdentity(first, Guid.NewGuid(), Roster: null)).Roster!;
+        var roster = carried is null
+            ? Awaiting(first, others) with
+            {
+                IsSecure = isSecure,
+            }
+            : Formation
+                .Under(
+                    carried,
+                    [first, .. others.Select(other => new MemberId(other)), Formation.Carrier],
+                    new DirectoryIdentity(first, Guid.NewGuid(), Roster: null)
+                )
+                .Roster!;
         var members = new ByteWriter();
         if (carried is null)
         {
@@ -31,16 +51,19 @@ public static class RestoredCluster
             var status = state.Release(release);
             if (status != CommandStatus.Ok)
             {
-                throw new MemberInvariantException(status is CommandStatus.NoNumber or CommandStatus.NoRegister
-                    ? $"'{release.Name}' has no such number: one with a format wants the last number as it is printed, any other one its last id."
-                    : $"{(release.Name.Length == 0 ? "Some sequence" : $"'{release.Name}'")} would be above {long.MaxValue} then, or there is no room for it.");
+                throw new MemberInvariantException(
+                    status is CommandStatus.NoNumber or CommandStatus.NoRegister
+                        ? $"'{release.Name}' has no such number: one with a format wants the last number as it is printed, any other one its last id."
+                        : $"{(release.Name.Length == 0 ? "Some sequence" : $"'{release.Name}'")} would be above {long.MaxValue} then, or there is no room for it."
+                );
             }
         }
 
         return roster;
     }
 
-    private static Roster Awaiting(MemberId first, IEnumerable<int> others) => others.Aggregate(
-        new Roster(Guid.NewGuid(), [new Seat(first, Guid.NewGuid())], Version: 1),
-        (all, other) => all.With(new Seat(new MemberId(other), Guid.Empty, Votes: false)));
+    private static Roster Awaiting(MemberId first, IEnumerable<int> others) =>
+        others.Aggregate(new Roster(Guid.NewGuid(), [new Seat(first, Guid.NewGuid())], Version: 1), (all, other) =>
+            all.With(new Seat(new MemberId(other), Guid.Empty, Votes: false))
+        );
 }

@@ -4,10 +4,16 @@ using Ordo.Storage;
 
 namespace Ordo.Node;
 
-/// <summary>The work on a member's snapshots: its owner does one job after the other, beside the loop and the log.</summary>
+/// <summary>
+/// The work on a member's snapshots: its owner does one job after the other, beside the loop and the log.
+/// </summary>
 /// <param name="stop">Asks a job under way to end; then what it was writing never becomes the newest snapshot.</param>
 public sealed class SnapshotDuties(
-    MemberStorage storage, Action<LogIndex> release, Action<MemberInput> report, CancellationToken stop = default)
+    MemberStorage storage,
+    Action<LogIndex> release,
+    Action<MemberInput> report,
+    CancellationToken stop = default
+)
 {
     private volatile bool _readsAgain;
 
@@ -25,7 +31,9 @@ public sealed class SnapshotDuties(
         }
     }
 
-    /// <summary>The same for those who need a snapshot of this member: beside the others, so that they wait for no long writing.</summary>
+    /// <summary>
+    /// The same for those who need a snapshot of this member: beside the others, so that they wait for no long writing.
+    /// </summary>
     public IEnumerable<Action> ReadsOf(MemberEffects effects)
     {
         if (effects.ReadsAgain && !_readsAgain) // Behind a disk that is slow they would gather.
@@ -54,7 +62,9 @@ public sealed class SnapshotDuties(
         }
     }
 
-    /// <summary>What is damaged is told: the member has it in memory, and whoever waits for it gets the next snapshot.</summary>
+    /// <summary>
+    /// What is damaged is told: the member has it in memory, and whoever waits for it gets the next snapshot.
+    /// </summary>
     private void Read(Action read)
     {
         try

@@ -4,8 +4,12 @@ using Ordo.State;
 
 namespace Ordo.Node;
 
-/// <summary>Compares this member's state with the others' after equal entries, and throws when no majority agrees (PROMISES 9b).</summary>
-/// <remarks>A member tells the hash of its state with its status; one that is behind keeps it until it gets there.</remarks>
+/// <summary>
+/// Compares this member's state with the others' after equal entries, and throws when no majority agrees (PROMISES 9b).
+/// </summary>
+/// <remarks>
+/// A member tells the hash of its state with its status; one that is behind keeps it until it gets there.
+/// </remarks>
 internal sealed class StateComparison
 {
     private static readonly LogIndex Never = new(long.MaxValue);
@@ -63,7 +67,9 @@ internal sealed class StateComparison
         }
     }
 
-    /// <summary>Who is told a difference twice has heard everybody else meanwhile, and goes on only with a majority that agrees.</summary>
+    /// <summary>
+    /// Who is told a difference twice has heard everybody else meanwhile, and goes on only with a majority that agrees.
+    /// </summary>
     private void Judge(MemberId from, StateHash hash, LogIndex own, OrdoState state)
     {
         if (hash == state.Hash)
@@ -78,7 +84,8 @@ internal sealed class StateComparison
         {
             throw new StateCorruptException(
                 $"After entry {own} the state of this member is not that of member {string.Join(" and ", _differ.Select(member => member.Value).Order())}, and no majority is known to agree with it. "
-                + "Start it again: it recovers from its snapshot and its log. If it says this once more, members have ordered different things: see docs/OPERATIONS.md, \"Never restore a directory\".");
+                    + "Start it again: it recovers from its snapshot and its log. If it says this once more, members have ordered different things: see docs/OPERATIONS.md, \"Never restore a directory\"."
+            );
         }
     }
 }

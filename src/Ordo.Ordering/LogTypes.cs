@@ -7,8 +7,11 @@ namespace Ordo.Ordering;
 public readonly record struct Term(long Value) : IComparable<Term>
 {
     public static bool operator <(Term left, Term right) => left.Value < right.Value;
+
     public static bool operator >(Term left, Term right) => left.Value > right.Value;
+
     public static bool operator <=(Term left, Term right) => left.Value <= right.Value;
+
     public static bool operator >=(Term left, Term right) => left.Value >= right.Value;
 
     public Term Next() => new(Value + 1);
@@ -22,15 +25,21 @@ public readonly record struct Term(long Value) : IComparable<Term>
 public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 {
     public static LogIndex operator +(LogIndex index, long count) => new(index.Value + count);
+
     public static LogIndex operator -(LogIndex index, long count) => new(index.Value - count);
+
     public static long operator -(LogIndex left, LogIndex right) => left.Value - right.Value;
 
     public static bool operator <(LogIndex left, LogIndex right) => left.Value < right.Value;
+
     public static bool operator >(LogIndex left, LogIndex right) => left.Value > right.Value;
+
     public static bool operator <=(LogIndex left, LogIndex right) => left.Value <= right.Value;
+
     public static bool operator >=(LogIndex left, LogIndex right) => left.Value >= right.Value;
 
     public static LogIndex Min(LogIndex a, LogIndex b) => a <= b ? a : b;
+
     public static LogIndex Max(LogIndex a, LogIndex b) => a >= b ? a : b;
 
     public int CompareTo(LogIndex other) => Value.CompareTo(other.Value);
@@ -44,16 +53,22 @@ public enum EntryKind : byte
     /// <summary>A client command, opaque to the order.</summary>
     Command = 0,
 
-    /// <summary>The empty entry that opens a leader's term, so that the entries of earlier terms can be committed (Raft §8).</summary>
+    /// <summary>
+    /// The empty entry that opens a leader's term, so that the entries of earlier terms can be committed (Raft §8).
+    /// </summary>
     NoOp = 1,
 
-    /// <summary>Says who takes part from here on: a <see cref="Raft.Membership"/>, and behind it what the driver wrote.</summary>
+    /// <summary>
+    /// Says who takes part from here on: a <see cref="Raft.Membership"/>, and behind it what the driver wrote.
+    /// </summary>
     Members = 2,
 }
 
 /// <summary>One entry of the log.</summary>
 public readonly record struct Entry(LogIndex Index, Term Term, EntryKind Kind, ReadOnlyMemory<byte> Command)
 {
-    /// <summary>What an entry counts for in limits of batches and memory: its command and a fixed part for the rest.</summary>
+    /// <summary>
+    /// What an entry counts for in limits of batches and memory: its command and a fixed part for the rest.
+    /// </summary>
     public int Weight => Command.Length + 32;
 }

@@ -4,10 +4,14 @@ using Ordo.Machine;
 
 namespace Ordo.Ordering;
 
-/// <summary>What a machine wants done at the end of a turn. One object is used again and again: it is valid until the next turn.</summary>
+/// <summary>
+/// What a machine wants done at the end of a turn. One object is used again and again: it is valid until the next turn.
+/// </summary>
 public sealed class OrderEffects
 {
-    /// <summary>What to write and flush as one batch; null when nothing changed or a batch is still under way.</summary>
+    /// <summary>
+    /// What to write and flush as one batch; null when nothing changed or a batch is still under way.
+    /// </summary>
     public PersistBatch? Persist { get; set; }
 
     /// <summary>Messages to send now. Everything they assert is flushed already.</summary>
@@ -31,7 +35,9 @@ public sealed class OrderEffects
     /// <summary>Whether the open snapshot is of no use any more.</summary>
     public bool SnapshotDone { get; set; }
 
-    /// <summary>Parts of the leader's snapshot, in their order: to be written, and to replace the state with the last one.</summary>
+    /// <summary>
+    /// Parts of the leader's snapshot, in their order: to be written, and to replace the state with the last one.
+    /// </summary>
     public List<SnapshotPart> Parts { get; } = [];
 
     public void Clear()
@@ -48,13 +54,24 @@ public sealed class OrderEffects
     }
 }
 
-/// <summary>One write-ahead record: the hard state, and the entries that replace all behind <paramref name="Previous"/>.</summary>
-/// <remarks>Where the entry at <paramref name="Previous"/> has another term than <paramref name="PreviousTerm"/>, all entries before it are
-/// void too: a snapshot was installed between.</remarks>
+/// <summary>
+/// One write-ahead record: the hard state, and the entries that replace all behind <paramref name="Previous"/>.
+/// </summary>
+/// <remarks>Where the entry at <paramref name="Previous"/> has another term than <paramref name="PreviousTerm"/>, all
+/// entries before it are void too: a snapshot was installed between.</remarks>
 /// <param name="Mark">The number to report back when it is flushed; rises by one.</param>
-/// <param name="Commit">Up to where everything is ordered for ever, as far as known: after a restart no leader may replace it.</param>
+/// <param name="Commit">
+/// Up to where everything is ordered for ever, as far as known: after a restart no leader may replace it.
+/// </param>
 public sealed record PersistBatch(
-    long Mark, Term Term, MemberId Vote, LogIndex Previous, Term PreviousTerm, ReadOnlyMemory<Entry> Entries, LogIndex Commit);
+    long Mark,
+    Term Term,
+    MemberId Vote,
+    LogIndex Previous,
+    Term PreviousTerm,
+    ReadOnlyMemory<Entry> Entries,
+    LogIndex Commit
+);
 
 /// <summary>Bytes of a snapshot: of the state after the entry at <paramref name="Index"/>.</summary>
 /// <remarks>Of those that come in, one at offset 0 begins anew: those before it are of no use any more.</remarks>

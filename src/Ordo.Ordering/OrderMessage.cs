@@ -19,5 +19,7 @@ public enum OrderRole
 /// <summary>A message between the same order protocol on two members. One sealed record per kind.</summary>
 public abstract record OrderMessage : PeerMessage;
 
-/// <summary>A rule that the protocol rests on does not hold: memory, disk or code is broken, and the member must stop.</summary>
+/// <summary>
+/// A rule that the protocol rests on does not hold: memory, disk or code is broken, and the member must stop.
+/// </summary>
 public sealed class OrderInvariantException(string message) : Exception(message);

@@ -5,8 +5,8 @@ using Ordo.State;
 namespace Ordo.Server;
 
 /// <summary>Brings a checkpoint into a topic part by part: whoever the face is, it holds one part at most.</summary>
-/// <remarks>Each call tells what became of the command that it had ordered last. Behind a failure the upload is over, and nothing of it
-/// counts: only <see cref="SealAsync"/> makes it a checkpoint.</remarks>
+/// <remarks>Each call tells what became of the command that it had ordered last. Behind a failure the upload is over,
+/// and nothing of it counts: only <see cref="SealAsync"/> makes it a checkpoint.</remarks>
 internal sealed class CheckpointUpload(MemberHost member, string topic, TimeSpan deadline)
 {
     private readonly ulong _id = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
@@ -47,7 +47,8 @@ internal sealed class CheckpointUpload(MemberHost member, string topic, TimeSpan
         return await member.SubmitAsync(new SealCheckpointCommand(topic, _id, _parts, offset), session: null, deadline);
     }
 
-    public static bool IsGood(in CommandOutcome outcome) => outcome is { Failure: null, Result.Status: CommandStatus.Ok };
+    public static bool IsGood(in CommandOutcome outcome) =>
+        outcome is { Failure: null, Result.Status: CommandStatus.Ok };
 
     private async Task<CommandOutcome> SubmitPartAsync()
     {

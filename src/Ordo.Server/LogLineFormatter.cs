@@ -11,7 +11,11 @@ internal sealed class LogLineFormatter(TimeProvider time) : ConsoleFormatter(For
 {
     public const string FormatterName = "ordo";
 
-    public override void Write<TState>(in LogEntry<TState> logEntry, IExternalScopeProvider? scopeProvider, TextWriter textWriter)
+    public override void Write<TState>(
+        in LogEntry<TState> logEntry,
+        IExternalScopeProvider? scopeProvider,
+        TextWriter textWriter
+    )
     {
         var text = logEntry.Formatter(logEntry.State, logEntry.Exception);
         if (!logEntry.Category.StartsWith("Ordo.", StringComparison.Ordinal))
@@ -27,13 +31,14 @@ internal sealed class LogLineFormatter(TimeProvider time) : ConsoleFormatter(For
         textWriter.WriteLine(PlainLine.Of(text + more));
     }
 
-    private static string WordOf(LogLevel level) => level switch
-    {
-        LogLevel.Trace => "trce",
-        LogLevel.Debug => "dbug",
-        LogLevel.Information => "info",
-        LogLevel.Warning => "warn",
-        LogLevel.Error => "fail",
-        _ => "crit",
-    };
+    private static string WordOf(LogLevel level) =>
+        level switch
+        {
+            LogLevel.Trace => "trce",
+            LogLevel.Debug => "dbug",
+            LogLevel.Information => "info",
+            LogLevel.Warning => "warn",
+            LogLevel.Error => "fail",
+            _ => "crit",
+        };
 }

@@ -28,19 +28,24 @@ internal static class MemberOpening
         }
     }
 
-    public static MemberHostOptions ToHostOptions(OrdoMemberOptions options) => new(options)
-    {
-        Self = options.Member,
-        Members = [.. options.Members.Select(ToClusterMember)],
-        DataDirectory = options.DataDirectory,
-        Bootstrap = options.Bootstrap,
-        ClusterName = options.ClusterName,
-        SettingPrefix = options.SettingPrefix,
-        Carrier = options.Order == "etcd" ? EtcdCarrier.To(options.Etcd, options.Bootstrap) : null,
-        Certificates = options.Certificate is { HasAuthority: true } certificate ? () => certificate.Current : null,
-    };
+    public static MemberHostOptions ToHostOptions(OrdoMemberOptions options) =>
+        new(options)
+        {
+            Self = options.Member,
+            Members = [.. options.Members.Select(ToClusterMember)],
+            DataDirectory = options.DataDirectory,
+            Bootstrap = options.Bootstrap,
+            ClusterName = options.ClusterName,
+            SettingPrefix = options.SettingPrefix,
+            Carrier = options.Order == "etcd" ? EtcdCarrier.To(options.Etcd, options.Bootstrap) : null,
+            Certificates = options.Certificate is { HasAuthority: true } certificate ? () => certificate.Current : null,
+        };
 
     /// <summary>A member without an API port shows no address: nobody can reach it there.</summary>
     private static ConfiguredMember ToClusterMember(MemberEntry member) =>
-        new(member.Id, new DnsEndPoint(member.Address, member.PeerPort), member.ApiPort == 0 ? "" : $"{Ports.HostOf(member)}:{member.ApiPort}");
+        new(
+            member.Id,
+            new DnsEndPoint(member.Address, member.PeerPort),
+            member.ApiPort == 0 ? "" : $"{Ports.HostOf(member)}:{member.ApiPort}"
+        );
 }

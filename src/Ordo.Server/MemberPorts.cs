@@ -18,9 +18,18 @@ using Ordo.Server.Rest;
 
 namespace Ordo.Server;
 
-/// <summary>The API port and the peer port of a member on Kestrel, with every face behind them; the member is somebody else's.</summary>
+/// <summary>
+/// The API port and the peer port of a member on Kestrel, with every face behind them; the member is somebody else's.
+/// </summary>
 internal sealed class MemberPorts(
-    WebApplication app, MemberHost host, OrdoMemberOptions options, IPAddress address, PortLimits limits, LastHour hour, ILogger log) : IAsyncDisposable
+    WebApplication app,
+    MemberHost host,
+    OrdoMemberOptions options,
+    IPAddress address,
+    PortLimits limits,
+    LastHour hour,
+    ILogger log
+) : IAsyncDisposable
 {
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1); // For open connections to end by themselves.
 
@@ -29,9 +38,17 @@ internal sealed class MemberPorts(
     internal IServiceProvider Services => app.Services;
 
     /// <summary>Prepares the ports of a member; nothing listens before <see cref="StartAsync"/>.</summary>
-    /// <param name="collector">Where a collector of OpenTelemetry is; empty for none, as in a program, which has its own.</param>
+    /// <param name="collector">
+    /// Where a collector of OpenTelemetry is; empty for none, as in a program, which has its own.
+    /// </param>
     public static MemberPorts Build(
-        MemberHost host, OrdoMemberOptions options, IPAddress address, ILoggerFactory loggers, Action<IWebHostBuilder> configure, string collector = "")
+        MemberHost host,
+        OrdoMemberOptions options,
+        IPAddress address,
+        ILoggerFactory loggers,
+        Action<IWebHostBuilder> configure,
+        string collector = ""
+    )
     {
         var portLimits = new PortLimits(options, loggers, OpenFiles.OfProcess);
         var apiPort = new SharedPort(portLimits.Api, portLimits.Waiting, TimeProvider.System);
@@ -40,9 +57,11 @@ internal sealed class MemberPorts(
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
         builder.Services.AddRoutingCore();
         builder.Services.AddOpenApi("v1", Describe.Document);
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(
-            kestrel => Ports.Configure(kestrel, options, address, host, apiPort, portLimits.Peers));
-        // A connection keeps its first buffer of 4 KiB, or each message would cost one more call of the system to see that there is one.
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel => Ports.Configure(kestrel, options, address, host, apiPort, portLimits.Peers));
+        // A connection keeps its first buffer of 4 KiB, or each message would cost one more call of the system to see
+        // that there is one.
         builder.WebHost.UseSockets(sockets => sockets.WaitForDataBeforeAllocatingBuffer = false);
         SharedPort.AddTo(builder.Services);
         GrpcFaces.Add(builder.Services, host, options);
@@ -57,7 +76,9 @@ internal sealed class MemberPorts(
     }
 
     /// <summary>Listens, before the member starts.</summary>
-    /// <exception cref="ServerStartException">A port cannot be listened on, or strangers could use a new cluster.</exception>
+    /// <exception cref="ServerStartException">
+    /// A port cannot be listened on, or strangers could use a new cluster.
+    /// </exception>
     public async Task StartAsync(CancellationToken cancellation)
     {
         try
@@ -72,7 +93,9 @@ internal sealed class MemberPorts(
         Exposure.Judge(host, options, address, log);
     }
 
-    /// <summary>Ends every stream once what it took is answered: before the member stops, so that clients read the end first.</summary>
+    /// <summary>
+    /// Ends every stream once what it took is answered: before the member stops, so that clients read the end first.
+    /// </summary>
     public void EndStreams() => _lifetime.StopApplication();
 
     public async Task StopAsync()
@@ -94,13 +117,23 @@ internal sealed class MemberPorts(
         if (certificate is not null)
         {
             member.CreateObservableGauge(
-                "ordo.certificate.expiry", () => certificate.Current.Expires.ToUnixTimeSeconds(), "s", "When the certificate of the member expires, in Unix seconds.");
+                "ordo.certificate.expiry",
+                () => certificate.Current.Expires.ToUnixTimeSeconds(),
+                "s",
+                "When the certificate of the member expires, in Unix seconds."
+            );
         }
 
         member.CreateObservableCounter(
-            "ordo.connections.refused", () => limits.Refused, description: "Connections closed because their port had as many as it takes.");
+            "ordo.connections.refused",
+            () => limits.Refused,
+            description: "Connections closed because their port had as many as it takes."
+        );
         member.CreateObservableCounter(
-            "ordo.connections.silent", () => apiPort.Silent, description: "Connections to the API port closed because they did not begin to speak in time.");
+            "ordo.connections.silent",
+            () => apiPort.Silent,
+            description: "Connections to the API port closed because they did not begin to speak in time."
+        );
     }
 
     private static void Map(WebApplication web, MemberHost host, OrdoMemberOptions options)

@@ -3,7 +3,9 @@ using System.Globalization;
 namespace Ordo.Server;
 
 /// <summary>The connections that a process has room for by its limit of open files (<c>ulimit -n</c>).</summary>
-/// <remarks>Log, peers and the runtime must always get another file: the runtime ends a process that finds none left.</remarks>
+/// <remarks>
+/// Log, peers and the runtime must always get another file: the runtime ends a process that finds none left.
+/// </remarks>
 internal readonly struct OpenFiles(int limit)
 {
     private const int Reserve = 400; // Some 250 libraries, which the runtime keeps open, and the log, snapshots and links of each member.
@@ -18,7 +20,9 @@ internal readonly struct OpenFiles(int limit)
     {
         if (Limit < Reserve + LeastAboveReserve)
         {
-            throw new ServerStartException($"This process may have only {Limit} files open, and a member needs {Reserve + LeastAboveReserve}: raise the limit (ulimit -n 1024), and start again.");
+            throw new ServerStartException(
+                $"This process may have only {Limit} files open, and a member needs {Reserve + LeastAboveReserve}: raise the limit (ulimit -n 1024), and start again."
+            );
         }
     }
 
@@ -33,8 +37,13 @@ internal readonly struct OpenFiles(int limit)
     {
         const string name = "Max open files";
         const string limits = "/proc/self/limits"; // Elsewhere than on Linux there is none, and the runtime's own is far away.
-        var line = File.Exists(limits) ? File.ReadLines(limits).First(line => line.StartsWith(name, StringComparison.Ordinal)) : name;
+        var line = File.Exists(limits)
+            ? File.ReadLines(limits).First(line => line.StartsWith(name, StringComparison.Ordinal))
+            : name;
         var words = line[name.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        return words is [var soft, ..] && int.TryParse(soft, NumberStyles.None, CultureInfo.InvariantCulture, out var most) ? most : int.MaxValue;
+        return
+            words is [var soft, ..] && int.TryParse(soft, NumberStyles.None, CultureInfo.InvariantCulture, out var most)
+            ? most
+            : int.MaxValue;
     }
 }

@@ -7,34 +7,54 @@ using Ordo.Server.Options;
 
 namespace Ordo.Server;
 
-/// <summary>One member and its faces in this process: the API port and the peer port on Kestrel, and the member behind them.</summary>
+/// <summary>
+/// One member and its faces in this process: the API port and the peer port on Kestrel, and the member behind them.
+/// </summary>
 internal sealed class OrdoServer : IAsyncDisposable
 {
     private readonly MemberHost _host;
     private readonly MemberPorts _ports;
     private readonly string _firstAdmin;
 
-    private OrdoServer(MemberHost host, MemberPorts ports, string firstAdmin) => (_host, _ports, _firstAdmin) = (host, ports, firstAdmin);
+    private OrdoServer(MemberHost host, MemberPorts ports, string firstAdmin) =>
+        (_host, _ports, _firstAdmin) = (host, ports, firstAdmin);
 
-    /// <summary>Completes when the member takes requests, though a leader may be unknown still; never, if it ends before.</summary>
+    /// <summary>
+    /// Completes when the member takes requests, though a leader may be unknown still; never, if it ends before.
+    /// </summary>
     public Task Running => _host.Running;
 
-    /// <summary>Completes when the member has stopped: with null when it was asked to, else with one line that says why.</summary>
+    /// <summary>
+    /// Completes when the member has stopped: with null when it was asked to, else with one line that says why.
+    /// </summary>
     public Task<string?> Ended => _host.Ended;
 
-    /// <summary>Opens the member's directory and prepares the ports; nothing listens before <see cref="StartAsync"/>.</summary>
-    /// <exception cref="ServerStartException">The directory, the certificate or the address to listen at cannot be used.</exception>
-    public static OrdoServer Build(OrdoMemberOptions options, ILoggerFactory loggers) => Build(options, loggers, _ => { });
+    /// <summary>
+    /// Opens the member's directory and prepares the ports; nothing listens before <see cref="StartAsync"/>.
+    /// </summary>
+    /// <exception cref="ServerStartException">
+    /// The directory, the certificate or the address to listen at cannot be used.
+    /// </exception>
+    public static OrdoServer Build(OrdoMemberOptions options, ILoggerFactory loggers) =>
+        Build(options, loggers, _ => { });
 
     /// <summary>The same, with another server than Kestrel for tests.</summary>
-    internal static OrdoServer Build(OrdoMemberOptions options, ILoggerFactory loggers, Action<IWebHostBuilder> configure)
+    internal static OrdoServer Build(
+        OrdoMemberOptions options,
+        ILoggerFactory loggers,
+        Action<IWebHostBuilder> configure
+    )
     {
         var address = Ports.AddressOf(options);
         options = options with { Certificate = ServerCertificate.Load(options.Tls, loggers) };
         var host = MemberOpening.Open(options, loggers);
         try
         {
-            return new OrdoServer(host, MemberPorts.Build(host, options, address, loggers, configure, Collector.EndpointOf(options)), options.FirstAdmin);
+            return new OrdoServer(
+                host,
+                MemberPorts.Build(host, options, address, loggers, configure, Collector.EndpointOf(options)),
+                options.FirstAdmin
+            );
         }
         catch
         {
@@ -47,7 +67,9 @@ internal sealed class OrdoServer : IAsyncDisposable
     internal IServiceProvider Services => _ports.Services;
 
     /// <summary>Listens, and starts the member.</summary>
-    /// <exception cref="ServerStartException">A port cannot be listened on, or strangers could use a new cluster.</exception>
+    /// <exception cref="ServerStartException">
+    /// A port cannot be listened on, or strangers could use a new cluster.
+    /// </exception>
     public async Task StartAsync(CancellationToken cancellation = default)
     {
         await _ports.StartAsync(cancellation);
@@ -55,7 +77,9 @@ internal sealed class OrdoServer : IAsyncDisposable
         _ = Exposure.OrderFirstAdminAsync(_host, _firstAdmin);
     }
 
-    /// <summary>Takes no more requests, hands over leadership, answers what is under way, stops the member and closes the ports.</summary>
+    /// <summary>
+    /// Takes no more requests, hands over leadership, answers what is under way, stops the member and closes the ports.
+    /// </summary>
     public async Task StopAsync()
     {
         _ports.EndStreams();

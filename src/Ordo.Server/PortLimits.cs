@@ -3,7 +3,9 @@ using Ordo.Server.Options;
 
 namespace Ordo.Server;
 
-/// <summary>The limits of a member's two ports: apart, so that clients keep no member out, and below what the process may open.</summary>
+/// <summary>
+/// The limits of a member's two ports: apart, so that clients keep no member out, and below what the process may open.
+/// </summary>
 internal sealed partial class PortLimits : IDisposable
 {
     private const int MaxPeerConnections = 1024; // Every member dials one; more come from members that dial again, or from strangers.
@@ -24,11 +26,27 @@ internal sealed partial class PortLimits : IDisposable
         }
 
         Api = new ConnectionLimit(
-            "API", MostClients, "Have clients reuse connections, or raise requests:maxConnections and the limit of open files (ulimit -n).", log, TimeProvider.System);
+            "API",
+            MostClients,
+            "Have clients reuse connections, or raise requests:maxConnections and the limit of open files (ulimit -n).",
+            log,
+            TimeProvider.System
+        );
         Waiting = new ConnectionLimit(
-            "API", () => Math.Max(LeastWaiting, MostClients() / 2), "Something connects and sends nothing.", log, TimeProvider.System, "connections that have sent nothing yet");
+            "API",
+            () => Math.Max(LeastWaiting, MostClients() / 2),
+            "Something connects and sends nothing.",
+            log,
+            TimeProvider.System,
+            "connections that have sent nothing yet"
+        );
         Peers = new ConnectionLimit(
-            "peer", () => Math.Min(MaxPeerConnections, files.PeerConnections(_parts)), "Only members should reach it.", log, TimeProvider.System);
+            "peer",
+            () => Math.Min(MaxPeerConnections, files.PeerConnections(_parts)),
+            "Only members should reach it.",
+            log,
+            TimeProvider.System
+        );
 
         int MostClients() => Math.Min(options.MaxConnections, files.ApiConnections(_parts));
     }
@@ -37,7 +55,9 @@ internal sealed partial class PortLimits : IDisposable
 
     public ConnectionLimit Api { get; }
 
-    /// <summary>Connections to the API port that have sent nothing yet: half of all at most, so that they never fill the port.</summary>
+    /// <summary>
+    /// Connections to the API port that have sent nothing yet: half of all at most, so that they never fill the port.
+    /// </summary>
     public ConnectionLimit Waiting { get; }
 
     public ConnectionLimit Peers { get; }
@@ -62,7 +82,10 @@ internal sealed partial class PortLimits : IDisposable
         }
     }
 
-    [LoggerMessage(EventId = 31, Level = LogLevel.Warning, Message =
-        "This process may have {Files} files open, which leaves {Room} connections to the API port, not the {Configured} of requests:maxConnections. To have more, raise the limit: ulimit -n, or LimitNOFILE= of systemd.")]
+    [LoggerMessage(
+        EventId = 31,
+        Level = LogLevel.Warning,
+        Message = "This process may have {Files} files open, which leaves {Room} connections to the API port, not the {Configured} of requests:maxConnections. To have more, raise the limit: ulimit -n, or LimitNOFILE= of systemd."
+    )]
     private static partial void LogLowered(ILogger log, int files, int room, int configured);
 }

@@ -10,12 +10,21 @@ using Ordo.Server.Options;
 
 namespace Ordo.Server;
 
-/// <summary>The ports of a member on Kestrel and their limits: the API port (HTTP/1.1 and HTTP/2) and the peer port (framed TCP).</summary>
+/// <summary>
+/// The ports of a member on Kestrel and their limits: the API port (HTTP/1.1 and HTTP/2) and the peer port (framed
+/// TCP).
+/// </summary>
 internal static class Ports
 {
     /// <summary>Tells Kestrel where to listen and what to accept; a port that is 0 is not opened.</summary>
     public static void Configure(
-        KestrelServerOptions kestrel, OrdoMemberOptions options, IPAddress address, MemberHost host, SharedPort apiPort, ConnectionLimit peerLimit)
+        KestrelServerOptions kestrel,
+        OrdoMemberOptions options,
+        IPAddress address,
+        MemberHost host,
+        SharedPort apiPort,
+        ConnectionLimit peerLimit
+    )
     {
         var certificate = options.Certificate;
         kestrel.AddServerHeader = false;
@@ -27,12 +36,24 @@ internal static class Ports
 
         if (options.Self.PeerPort > 0)
         {
-            ListenToPeers(kestrel, new LimitedPort(address, options.Self.PeerPort, peerLimit), host, certificate is { HasAuthority: true } ? certificate : null);
+            ListenToPeers(
+                kestrel,
+                new LimitedPort(address, options.Self.PeerPort, peerLimit),
+                host,
+                certificate is { HasAuthority: true } ? certificate : null
+            );
         }
     }
 
-    /// <summary>Members may speak TLS or not until the cluster has ordered that they do: their first bytes tell.</summary>
-    private static void ListenToPeers(KestrelServerOptions kestrel, LimitedPort port, MemberHost host, ServerCertificate? certificate)
+    /// <summary>
+    /// Members may speak TLS or not until the cluster has ordered that they do: their first bytes tell.
+    /// </summary>
+    private static void ListenToPeers(
+        KestrelServerOptions kestrel,
+        LimitedPort port,
+        MemberHost host,
+        ServerCertificate? certificate
+    )
     {
         if (certificate is null)
         {
@@ -46,7 +67,15 @@ internal static class Ports
             listen.UseHttps(certificate.ToOptions(ofMembers: true));
             listen.Run(connection => ServePeerAsync(connection, host));
         });
-        kestrel.Listen(port, listen => listen.Run(async connection => await (await FirstBytes.AreOfTlsAsync(connection) ? secure.PassAsync(connection) : ServePeerAsync(connection, host))));
+        kestrel.Listen(port, listen =>
+            listen.Run(async connection =>
+                await (
+                    await FirstBytes.AreOfTlsAsync(connection)
+                        ? secure.PassAsync(connection)
+                        : ServePeerAsync(connection, host)
+                )
+            )
+        );
     }
 
     /// <summary>The address to listen at: the one of the option <c>listen</c>, or the member's own.</summary>
@@ -60,29 +89,43 @@ internal static class Ports
 
         try
         {
-            return IPAddress.TryParse(name, out var address) ? address : Dns.GetHostAddresses(name, AddressFamily.InterNetwork)[0];
+            return IPAddress.TryParse(name, out var address)
+                ? address
+                : Dns.GetHostAddresses(name, AddressFamily.InterNetwork)[0];
         }
         catch (SocketException failure)
         {
-            throw new ServerStartException($"{OriginOf(options)} is '{name}', and no address of that name was found; allowed: an IP address, a host name, or * for all.", failure);
+            throw new ServerStartException(
+                $"{OriginOf(options)} is '{name}', and no address of that name was found; allowed: an IP address, a host name, or * for all.",
+                failure
+            );
         }
     }
 
     /// <summary>A member's address as it stands before a port: an IPv6 address in brackets.</summary>
-    public static string HostOf(MemberEntry member) => member.Address.Contains(':', StringComparison.Ordinal) ? $"[{member.Address}]" : member.Address;
+    public static string HostOf(MemberEntry member) =>
+        member.Address.Contains(':', StringComparison.Ordinal) ? $"[{member.Address}]" : member.Address;
 
-    /// <summary>One line for ports that cannot be listened on; Kestrel names a taken one, and passes on what the system says.</summary>
-    public static ServerStartException Explain(Exception failure, OrdoMemberOptions options, IPAddress address) => failure switch
-    {
-        IOException { InnerException: AddressInUseException } => ExplainTaken(failure, options, address),
-        SocketException { SocketErrorCode: SocketError.AddressNotAvailable } => new ServerStartException(
-            $"{OriginOf(options)} is {address}, which is no address of this machine. Give member {options.Member} one that is: --set listen=ADDRESS, or * for all.", failure),
-        SocketException { SocketErrorCode: SocketError.AccessDenied } => new ServerStartException(
-            $"Ports {options.Self.ApiPort} and {options.Self.PeerPort} of {address} may not be listened on by this user. Give member {options.Member} ports from 1024 on in its configuration.",
-            failure),
-        _ => new ServerStartException(
-            $"Ports {options.Self.ApiPort} and {options.Self.PeerPort} of {address} cannot be listened on: {failure.Message}", failure),
-    };
+    /// <summary>
+    /// One line for ports that cannot be listened on; Kestrel names a taken one, and passes on what the system says.
+    /// </summary>
+    public static ServerStartException Explain(Exception failure, OrdoMemberOptions options, IPAddress address) =>
+        failure switch
+        {
+            IOException { InnerException: AddressInUseException } => ExplainTaken(failure, options, address),
+            SocketException { SocketErrorCode: SocketError.AddressNotAvailable } => new ServerStartException(
+                $"{OriginOf(options)} is {address}, which is no address of this machine. Give member {options.Member} one that is: --set listen=ADDRESS, or * for all.",
+                failure
+            ),
+            SocketException { SocketErrorCode: SocketError.AccessDenied } => new ServerStartException(
+                $"Ports {options.Self.ApiPort} and {options.Self.PeerPort} of {address} may not be listened on by this user. Give member {options.Member} ports from 1024 on in its configuration.",
+                failure
+            ),
+            _ => new ServerStartException(
+                $"Ports {options.Self.ApiPort} and {options.Self.PeerPort} of {address} cannot be listened on: {failure.Message}",
+                failure
+            ),
+        };
 
     private static void Limit(KestrelServerLimits limits, OrdoMemberOptions options)
     {
@@ -106,7 +149,9 @@ internal static class Ports
             ? ("peerPort", options.Self.PeerPort)
             : ("apiPort", options.Self.ApiPort);
         return new ServerStartException(
-            $"Port {port} of {address} is taken. Stop what listens there, or give member {options.Member} another {key} in its configuration.", failure);
+            $"Port {port} of {address} is taken. Stop what listens there, or give member {options.Member} another {key} in its configuration.",
+            failure
+        );
     }
 
     /// <summary>Which option the address to listen at comes from.</summary>
@@ -114,7 +159,8 @@ internal static class Ports
 
     private static async Task ServePeerAsync(ConnectionContext connection, MemberHost host)
     {
-        // Kestrel asks for the end of connections when it stops; a peer's would otherwise stay open until it is cut off.
+        // Kestrel asks for the end of connections when it stops; a peer's would otherwise stay open until it is cut
+        // off.
         var lifetime = connection.Features.Get<IConnectionLifetimeNotificationFeature>();
         await using var stop = lifetime?.ConnectionClosedRequested.Register(connection.Abort) ?? default;
         await host.ServePeerAsync(connection);

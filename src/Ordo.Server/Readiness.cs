@@ -3,7 +3,9 @@ using Ordo.Node.Hosting;
 
 namespace Ordo.Server;
 
-/// <summary>Whether a member takes requests, for every face: it knows a leader and passes a barrier within an election time-out.</summary>
+/// <summary>
+/// Whether a member takes requests, for every face: it knows a leader and passes a barrier within an election time-out.
+/// </summary>
 internal static class Readiness
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMicroseconds(1); // A member measures deadlines in whole microseconds.
@@ -20,5 +22,5 @@ internal static class Readiness
 
     private static string NoMajority(TimeSpan limit, string? refusal) =>
         $"No majority of the members answered this one within {limit.TotalMilliseconds} ms, so it cannot serve. /v1/cluster shows which members it hears of."
-            + (refusal is null ? "" : $" {refusal}");
+        + (refusal is null ? "" : $" {refusal}");
 }

@@ -27,7 +27,9 @@ internal sealed partial class ServerCertificate
     /// <summary>Whether members speak TLS to each other.</summary>
     public bool HasAuthority => _files.Authority.Length > 0;
 
-    /// <summary>What counts for a new connection. Changed files that cannot be used are told once, and the old ones go on.</summary>
+    /// <summary>
+    /// What counts for a new connection. Changed files that cannot be used are told once, and the old ones go on.
+    /// </summary>
     public MemberCertificates Current
     {
         get
@@ -43,7 +45,13 @@ internal sealed partial class ServerCertificate
                         LogRenewed(_files.Certificate);
                     }
                 }
-                catch (Exception failure) when (failure is ServerStartException or IOException or UnauthorizedAccessException or CryptographicException)
+                catch (Exception failure)
+                    when (failure
+                            is ServerStartException
+                                or IOException
+                                or UnauthorizedAccessException
+                                or CryptographicException
+                    )
                 {
                     LogNotRenewed(failure.Message);
                 }
@@ -55,11 +63,14 @@ internal sealed partial class ServerCertificate
 
     /// <summary>Reads and checks the files; null when there are none, which is no TLS.</summary>
     public static ServerCertificate? Load(TlsFiles files, ILoggerFactory loggers) =>
-        files.Certificate.Length == 0 ? null : new(files, loggers.CreateLogger<ServerCertificate>(), DateTimeOffset.UtcNow);
+        files.Certificate.Length == 0
+            ? null
+            : new(files, loggers.CreateLogger<ServerCertificate>(), DateTimeOffset.UtcNow);
 
     /// <summary>For Kestrel, which asks for each connection.</summary>
     /// <param name="ofMembers">Whether only members may connect.</param>
-    public TlsHandshakeCallbackOptions ToOptions(bool ofMembers = false) => new() { OnConnection = _ => ValueTask.FromResult(Current.ForServer(fromMember: ofMembers)) };
+    public TlsHandshakeCallbackOptions ToOptions(bool ofMembers = false) =>
+        new() { OnConnection = _ => ValueTask.FromResult(Current.ForServer(fromMember: ofMembers)) };
 
     private static MemberCertificates Read(TlsFiles files, DateTimeOffset now)
     {
@@ -75,7 +86,10 @@ internal sealed partial class ServerCertificate
         ExpectValid(own!, files, now);
         return new MemberCertificates(
             SslStreamCertificateContext.Create(own!, chain, offline: true),
-            files.Authority.Length == 0 ? [] : CertificatesOf(Settings.TlsAuthority, files.Authority, Read(Settings.TlsAuthority, files.Authority)));
+            files.Authority.Length == 0
+                ? []
+                : CertificatesOf(Settings.TlsAuthority, files.Authority, Read(Settings.TlsAuthority, files.Authority))
+        );
     }
 
     private static X509Certificate2Collection CertificatesOf(Setting setting, string path, string pem)
@@ -85,16 +99,31 @@ internal sealed partial class ServerCertificate
         return certificates.Count > 0 ? certificates : throw Wrong(setting, path, "it holds no certificate in PEM.");
     }
 
-    /// <summary>When the files were written, where links lead to them: a secret that is mounted changes by its link.</summary>
-    private static string ChangeOf(TlsFiles files) => string.Join(' ', new[] { files.Certificate, files.Key, files.Authority }
-        .Where(path => path.Length > 0).Select(path => File.GetLastWriteTimeUtc(File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path).Ticks));
+    /// <summary>
+    /// When the files were written, where links lead to them: a secret that is mounted changes by its link.
+    /// </summary>
+    private static string ChangeOf(TlsFiles files) =>
+        string.Join(
+            ' ',
+            new[] { files.Certificate, files.Key, files.Authority }
+                .Where(path => path.Length > 0)
+                .Select(path =>
+                    File.GetLastWriteTimeUtc(
+                        File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path
+                    ).Ticks
+                )
+        );
 
     private static void ExpectValid(X509Certificate2 leaf, TlsFiles files, DateTimeOffset now)
     {
         var (from, until) = (new DateTimeOffset(leaf.NotBefore), new DateTimeOffset(leaf.NotAfter));
         if (now < from || now >= until)
         {
-            throw Wrong(Settings.TlsCertificate, files.Certificate, $"it is valid from {from:u} to {until:u}, and now is {now:u}.");
+            throw Wrong(
+                Settings.TlsCertificate,
+                files.Certificate,
+                $"it is valid from {from:u} to {until:u}, and now is {now:u}."
+            );
         }
     }
 
@@ -106,7 +135,14 @@ internal sealed partial class ServerCertificate
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw Wrong(setting, path, failure is FileNotFoundException or DirectoryNotFoundException ? "there is no such file." : $"it cannot be read: {failure.Message}", failure);
+            throw Wrong(
+                setting,
+                path,
+                failure is FileNotFoundException or DirectoryNotFoundException
+                    ? "there is no such file."
+                    : $"it cannot be read: {failure.Message}",
+                failure
+            );
         }
     }
 
@@ -125,9 +161,17 @@ internal sealed partial class ServerCertificate
     private static ServerStartException Wrong(Setting setting, string path, string what, Exception? cause = null) =>
         new($"{setting.Key} is '{path}': {what}", cause ?? new CryptographicException(what));
 
-    [LoggerMessage(EventId = 1, Level = LogLevel.Information, Message = "{Certificate} has changed, and counts for new connections.")]
+    [LoggerMessage(
+        EventId = 1,
+        Level = LogLevel.Information,
+        Message = "{Certificate} has changed, and counts for new connections."
+    )]
     private partial void LogRenewed(string certificate);
 
-    [LoggerMessage(EventId = 2, Level = LogLevel.Error, Message = "The certificates have changed, and the old ones are used further: {Reason}")]
+    [LoggerMessage(
+        EventId = 2,
+        Level = LogLevel.Error,
+        Message = "The certificates have changed, and the old ones are used further: {Reason}"
+    )]
     private partial void LogNotRenewed(string reason);
 }

@@ -11,7 +11,9 @@ namespace Ordo.Server;
 /// <param name="Peers">Host and port for the other members.</param>
 internal sealed record Listening(int Member, string Api, string Peers);
 
-/// <summary>One member as a process: it runs until a signal asks it to stop, or until the member cannot go on.</summary>
+/// <summary>
+/// One member as a process: it runs until a signal asks it to stop, or until the member cannot go on.
+/// </summary>
 internal static class ServerProcess
 {
     /// <summary>How long the line that says where it listens waits: a start that fails at once says only why.</summary>
@@ -20,7 +22,9 @@ internal static class ServerProcess
     /// <summary>Runs a member until SIGTERM, SIGHUP, Ctrl-C or <paramref name="stop"/>.</summary>
     /// <param name="options">The configuration of the member.</param>
     /// <param name="listens">Is told where the member listens, once it does.</param>
-    /// <param name="stop">Asks it to stop. Whoever gives one decides about Ctrl-C, which a terminal sends to that process too.</param>
+    /// <param name="stop">
+    /// Asks it to stop. Whoever gives one decides about Ctrl-C, which a terminal sends to that process too.
+    /// </param>
     /// <returns>The exit code: 0 after a stop, 1 after one line on stderr.</returns>
     public static async Task<int> RunAsync(OrdoMemberOptions options, Action<Listening> listens, CancellationToken stop)
     {
@@ -57,7 +61,9 @@ internal static class ServerProcess
         await Task.WhenAny(server.Running, server.Ended, Task.Delay(StartLimit));
         if (!server.Ended.IsCompleted)
         {
-            var host = Ports.HostOf(options.Listen.Length > 0 ? options.Self with { Address = options.Listen } : options.Self);
+            var host = Ports.HostOf(
+                options.Listen.Length > 0 ? options.Self with { Address = options.Listen } : options.Self
+            );
             listens(new Listening(options.Member, $"{host}:{options.Self.ApiPort}", $"{host}:{options.Self.PeerPort}"));
         }
     }

@@ -35,9 +35,12 @@ internal sealed class SeedRun
     public string About { get; }
 
     /// <summary>Where and why it failed, in one line.</summary>
-    public string Failure => $"seed {Seed} ({About}) at {Simulated.TotalSeconds:F6} s, event {Events}: {Violation!.Message}";
+    public string Failure =>
+        $"seed {Seed} ({About}) at {Simulated.TotalSeconds:F6} s, event {Events}: {Violation!.Message}";
 
-    /// <summary>Runs a seed. The theme of its faults may be given; then seed and theme together say everything.</summary>
+    /// <summary>
+    /// Runs a seed. The theme of its faults may be given; then seed and theme together say everything.
+    /// </summary>
     public static SeedRun Run(ulong seed, string? theme = null, TextWriter? trace = null)
     {
         var world = new World(seed, theme, trace);
@@ -54,12 +57,18 @@ internal sealed class SeedRun
     private static Violation? TooTame(World world)
     {
         var faults = world.Faults.Totals;
-        var enough = world.Events.Now >= new Instant(60_000_000)
+        var enough =
+            world.Events.Now >= new Instant(60_000_000)
             && world.Counters.Operations >= World.LeastOperations
             && faults.Values.Sum() >= 8
             && faults.Count >= 4
             && faults.Keys.Any(name => name is "leader killed" or "leader without power" or "new leaders crash")
             && world.Counters.Starts > world.Members.Count;
-        return enough ? null : new Violation("TooTame", $"{world.Counters.Operations} operations, {faults.Values.Sum()} faults of {faults.Count} kinds");
+        return enough
+            ? null
+            : new Violation(
+                "TooTame",
+                $"{world.Counters.Operations} operations, {faults.Values.Sum()} faults of {faults.Count} kinds"
+            );
     }
 }

@@ -43,7 +43,8 @@ internal sealed class Names<T>
     }
 
     /// <summary>Those whose names come after <paramref name="after"/>, in ordinal order.</summary>
-    public IEnumerable<T> After(string after) => string.CompareOrdinal(after, "\uFFFF") < 0
-        ? _names.GetViewBetween(after + '\0', "\uFFFF").Select(name => _byName[name]) // No name holds these characters.
-        : [];
+    public IEnumerable<T> After(string after) =>
+        string.CompareOrdinal(after, "\uFFFF") < 0
+            ? _names.GetViewBetween(after + '\0', "\uFFFF").Select(name => _byName[name]) // No name holds these characters.
+            : [];
 }

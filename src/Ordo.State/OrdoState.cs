@@ -6,9 +6,9 @@ using Ordo.Machine;
 namespace Ordo.State;
 
 /// <summary>The one state that every member holds: a deterministic machine that is fed the ordered commands.</summary>
-/// <remarks>It knows no clock, no disk and not that it is replicated. Members that applied the same commands hold the same state and give
-/// the same results, byte by byte. One thread owns it; only an image may be used on another. What the commands mean stands in the folder of
-/// their feature.</remarks>
+/// <remarks>It knows no clock, no disk and not that it is replicated. Members that applied the same commands hold the
+/// same state and give the same results, byte by byte. One thread owns it; only an image may be used on another. What
+/// the commands mean stands in the folder of their feature.</remarks>
 public sealed class OrdoState
 {
     private readonly ContentHash _content = new();
@@ -20,9 +20,7 @@ public sealed class OrdoState
     private MembersRow? _members;
 
     public OrdoState()
-        : this(StateLimits.Standard)
-    {
-    }
+        : this(StateLimits.Standard) { }
 
     internal OrdoState(StateLimits limits)
     {
@@ -38,7 +36,9 @@ public sealed class OrdoState
         _content.Add(_clock);
     }
 
-    /// <summary>How many commands were applied, failed ones included; dropped origins do not count (PROMISES 2).</summary>
+    /// <summary>
+    /// How many commands were applied, failed ones included; dropped origins do not count (PROMISES 2).
+    /// </summary>
     public ulong Position => _clock.Position;
 
     /// <summary>The ordered time: the highest time stamp applied, in unix milliseconds.</summary>
@@ -68,7 +68,9 @@ public sealed class OrdoState
     public int KeyCount => _keys.Count;
 
     /// <summary>Applies one delivered command. What it changes depends on the state and these bytes alone.</summary>
-    /// <exception cref="MalformedCommandException">The bytes are no valid command; nothing changed. The member must stop.</exception>
+    /// <exception cref="MalformedCommandException">
+    /// The bytes are no valid command; nothing changed. The member must stop.
+    /// </exception>
     public Applied Apply(ReadOnlySpan<byte> envelope)
     {
         if (!CommandView.TryRead(envelope, out var command))
@@ -90,28 +92,41 @@ public sealed class OrdoState
             feature.Sweep(now.TimeMs);
         }
 
-        var result = FeatureLevel.Of(command.Kind) > Level.Now ? CommandResult.Of(CommandStatus.LevelTooLow)
+        var result =
+            FeatureLevel.Of(command.Kind) > Level.Now ? CommandResult.Of(CommandStatus.LevelTooLow)
             : command.Head.Session is { } request ? ExecuteInSession(request, command, now)
             : _features[command.Feature].Execute(command, now);
         _content.Replace(ref _clock, new ClockRow(now.Position, now.TimeMs, ChainOn(result)));
         var isNew = result is { Status: CommandStatus.Ok, Repeated: false };
-        var ids = isNew && command.Kind is CommandKind.Next or CommandKind.Issue ? ((result.Last - result.First) / result.Step) + 1 : 0;
+        var ids =
+            isNew && command.Kind is CommandKind.Next or CommandKind.Issue
+                ? ((result.Last - result.First) / result.Step) + 1
+                : 0;
         var messages = isNew && command.Kind == CommandKind.Publish ? result.Last - result.First + 1 : 0;
         return new Applied(ApplyOutcome.Applied, command.Head.Origin, result, (int)ids, (int)messages);
     }
 
-    /// <summary>Other members take part from here on. It counts as a command, and raises the feature level to its own.</summary>
+    /// <summary>
+    /// Other members take part from here on. It counts as a command, and raises the feature level to its own.
+    /// </summary>
     public void ChangeMembers(ReadOnlySpan<byte> members)
     {
         Level.Raise(FeatureLevel.Members);
         PutMembers(members);
-        _content.Replace(ref _clock, new ClockRow(_clock.Position + 1, _clock.TimeMs, ChainOn(CommandResult.Of(CommandStatus.Ok))));
+        _content.Replace(
+            ref _clock,
+            new ClockRow(_clock.Position + 1, _clock.TimeMs, ChainOn(CommandResult.Of(CommandStatus.Ok)))
+        );
     }
 
-    /// <summary>Makes this the state with which another cluster begins, as one that is restored from a backup does.</summary>
-    /// <remarks>Positions go on far above all that the old cluster can have reached since. Sessions are gone, keys stay, and sequences wait
-    /// for a <see cref="ReleaseCommand"/>.</remarks>
-    /// <param name="nowMs">The time of the restore, in unix milliseconds: another one of the same backup begins elsewhere.</param>
+    /// <summary>
+    /// Makes this the state with which another cluster begins, as one that is restored from a backup does.
+    /// </summary>
+    /// <remarks>Positions go on far above all that the old cluster can have reached since. Sessions are gone, keys
+    /// stay, and sequences wait for a <see cref="ReleaseCommand"/>.</remarks>
+    /// <param name="nowMs">
+    /// The time of the restore, in unix milliseconds: another one of the same backup begins elsewhere.
+    /// </param>
     public void BeginAnew(ReadOnlySpan<byte> members, long nowMs)
     {
         const int perSecond = 1 << 20; // More than a cluster orders. In 2250 it comes to 2^53, which programs without whole numbers know exactly.
@@ -125,16 +140,25 @@ public sealed class OrdoState
         _content.Replace(ref _clock, _clock with { Position = position });
     }
 
-    /// <summary>Says from where on sequences go on, before the restored cluster begins. One that is refused changes nothing.</summary>
-    public CommandStatus Release(ReleaseCommand release) => release.Numbers.Count > 0 ? Registers.Release(release, new Moment(Position, TimeMs)) : Sequences.Release(release, new Moment(Position, TimeMs)).Status;
+    /// <summary>
+    /// Says from where on sequences go on, before the restored cluster begins. One that is refused changes nothing.
+    /// </summary>
+    public CommandStatus Release(ReleaseCommand release) =>
+        release.Numbers.Count > 0
+            ? Registers.Release(release, new Moment(Position, TimeMs))
+            : Sequences.Release(release, new Moment(Position, TimeMs)).Status;
 
-    /// <summary>Finds, by session or key, what a request got whose effect came in a snapshot. False: unknown here (PROMISES 12).</summary>
+    /// <summary>
+    /// Finds, by session or key, what a request got whose effect came in a snapshot. False: unknown here (PROMISES 12).
+    /// </summary>
     public bool TryFindAnswer(SessionPlace? session, Command command, out CommandResult result)
     {
         var digest = DigestOf(command);
         if (session is { } request && Sessions.TryFindAnswer(request.SessionId, request.Number, TimeMs, out var answer))
         {
-            result = command is IssueCommand issue ? Registers.UnlessVoid(issue.Name, answer.For(digest)) : answer.For(digest);
+            result = command is IssueCommand issue
+                ? Registers.UnlessVoid(issue.Name, answer.For(digest))
+                : answer.For(digest);
             return true;
         }
 
@@ -148,7 +172,9 @@ public sealed class OrdoState
         return (row.Boot, row.Number);
     }
 
-    /// <summary>Takes an image for a snapshot: microseconds for a small state, a few milliseconds for a full one.</summary>
+    /// <summary>
+    /// Takes an image for a snapshot: microseconds for a small state, a few milliseconds for a full one.
+    /// </summary>
     public StateImage Capture()
     {
         var parts = new List<IImagePart>();
@@ -210,7 +236,9 @@ public sealed class OrdoState
         var digest = Answer.DigestOf(command.Body);
         if (Sessions.Admit(request, digest, now.TimeMs, out var answer) is not { } session)
         {
-            return command.Kind == CommandKind.Issue ? Registers.UnlessVoid(((IssueCommand)command.ToCommand()).Name, answer) : answer;
+            return command.Kind == CommandKind.Issue
+                ? Registers.UnlessVoid(((IssueCommand)command.ToCommand()).Name, answer)
+                : answer;
         }
 
         var result = _features[command.Feature].Execute(command, now);
@@ -222,8 +250,17 @@ public sealed class OrdoState
         return result;
     }
 
-    /// <summary>A refusal for want of room did nothing and may go well later: the same number may be asked again.</summary>
-    private static bool IsFull(CommandStatus status) => status is CommandStatus.KeysFull or CommandStatus.SequencesFull or CommandStatus.SessionsFull or CommandStatus.TopicsFull or CommandStatus.AccessFull or CommandStatus.RegistersFull;
+    /// <summary>
+    /// A refusal for want of room did nothing and may go well later: the same number may be asked again.
+    /// </summary>
+    private static bool IsFull(CommandStatus status) =>
+        status
+            is CommandStatus.KeysFull
+                or CommandStatus.SequencesFull
+                or CommandStatus.SessionsFull
+                or CommandStatus.TopicsFull
+                or CommandStatus.AccessFull
+                or CommandStatus.RegistersFull;
 
     private ulong DigestOf(Command command)
     {
@@ -232,7 +269,9 @@ public sealed class OrdoState
         return Answer.DigestOf(_scratch.Written);
     }
 
-    /// <summary>The next link of the chain: the one before, this result, and the content that the command left.</summary>
+    /// <summary>
+    /// The next link of the chain: the one before, this result, and the content that the command left.
+    /// </summary>
     private ulong ChainOn(in CommandResult result)
     {
         _scratch.Clear();
@@ -242,9 +281,13 @@ public sealed class OrdoState
     }
 }
 
-/// <summary>What two members compare at the same position: what they hold, and the chain over all results so far.</summary>
+/// <summary>
+/// What two members compare at the same position: what they hold, and the chain over all results so far.
+/// </summary>
 public readonly record struct StateHash(ulong Content, ulong Chain)
 {
     public override string ToString() =>
-        Content.ToString("x16", CultureInfo.InvariantCulture) + "-" + Chain.ToString("x16", CultureInfo.InvariantCulture);
+        Content.ToString("x16", CultureInfo.InvariantCulture)
+        + "-"
+        + Chain.ToString("x16", CultureInfo.InvariantCulture);
 }

@@ -8,34 +8,48 @@ namespace Ordo.Systems;
 public sealed class ClusterOptions
 {
     /// <param name="system">The name of its directory below <c>./ordo-data</c>.</param>
-    public ClusterOptions(string system) => Data = new("--data")
-    {
-        Description = $"Where it keeps what must not be lost. Default ./ordo-data/{system}.",
-        HelpName = "DIR",
-        DefaultValueFactory = _ => Path.Combine("ordo-data", system),
-    };
+    public ClusterOptions(string system) =>
+        Data = new("--data")
+        {
+            Description = $"Where it keeps what must not be lost. Default ./ordo-data/{system}.",
+            HelpName = "DIR",
+            DefaultValueFactory = _ => Path.Combine("ordo-data", system),
+        };
 
     public Option<string> Data { get; }
 
     /// <summary>How long one request to the cluster is tried.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    public Option<HostAndPort?> Server { get; } = VerbOptions.AddressOption("--server", "A member of a running cluster that keeps it, instead of members of its own.");
+    public Option<HostAndPort?> Server { get; } =
+        VerbOptions.AddressOption(
+            "--server",
+            "A member of a running cluster that keeps it, instead of members of its own."
+        );
 
-    public Option<bool> Processes { get; } = new("--processes") { Description = "Run each server in a process of its own, so that any can be killed." };
+    public Option<bool> Processes { get; } =
+        new("--processes") { Description = "Run each server in a process of its own, so that any can be killed." };
 
     /// <summary>Uses the running cluster that is named, or starts a member of the system's own.</summary>
     /// <param name="directory">The member's directory below the system's; empty for a system with one member.</param>
     /// <exception cref="CommandException">The directory is in use or cannot be used, or a port is taken.</exception>
-    public async Task<SystemCluster> OpenAsync(ParseResult parsed, CancellationToken cancellation, Action<OrdoMemberOptions>? configure = null, string directory = "") =>
-        parsed.GetValue(Server) is { } member ? await SystemCluster.JoinAsync(member, Timeout, cancellation) : await SystemCluster.OpenAsync(
-            options =>
-            {
-                options.DataDirectory = Path.GetFullPath(Path.Combine(parsed.GetRequiredValue(Data), directory));
-                options.Timeout = Timeout;
-                configure?.Invoke(options);
-            },
-            cancellation);
+    public async Task<SystemCluster> OpenAsync(
+        ParseResult parsed,
+        CancellationToken cancellation,
+        Action<OrdoMemberOptions>? configure = null,
+        string directory = ""
+    ) =>
+        parsed.GetValue(Server) is { } member
+            ? await SystemCluster.JoinAsync(member, Timeout, cancellation)
+            : await SystemCluster.OpenAsync(
+                options =>
+                {
+                    options.DataDirectory = Path.GetFullPath(Path.Combine(parsed.GetRequiredValue(Data), directory));
+                    options.Timeout = Timeout;
+                    configure?.Invoke(options);
+                },
+                cancellation
+            );
 
     /// <summary>The words that lead a child to the same data, or to the same cluster.</summary>
     public IEnumerable<string> WordsFor(ParseResult parsed) =>

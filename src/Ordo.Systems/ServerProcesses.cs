@@ -24,12 +24,21 @@ public sealed class ServerProcesses : IAsyncDisposable
         }
     }
 
-    /// <summary>Runs the servers of a whole configuration until told to stop; each line has the number of its server before it.</summary>
-    /// <param name="config">The configuration, which is written where there is none, so that an empty folder suffices.</param>
+    /// <summary>
+    /// Runs the servers of a whole configuration until told to stop; each line has the number of its server before it.
+    /// </summary>
+    /// <param name="config">
+    /// The configuration, which is written where there is none, so that an empty folder suffices.
+    /// </param>
     /// <param name="standard">What it says then.</param>
     /// <param name="read">Gives the number of each server in it, and what starts it.</param>
     public static async Task RunAllAsync(
-        string config, string standard, Func<string, IEnumerable<(int Number, IReadOnlyList<string> Words)>> read, LinePrinter printer, CancellationToken stop)
+        string config,
+        string standard,
+        Func<string, IEnumerable<(int Number, IReadOnlyList<string> Words)>> read,
+        LinePrinter printer,
+        CancellationToken stop
+    )
     {
         if (!File.Exists(config))
         {
@@ -39,7 +48,9 @@ public sealed class ServerProcesses : IAsyncDisposable
         }
 
         var servers = read(config).ToList();
-        await using var processes = new ServerProcesses(servers.Select(server => server.Words), (place, line) => printer.Print($"{servers[place].Number} | {line}"));
+        await using var processes = new ServerProcesses(servers.Select(server => server.Words), (place, line) =>
+            printer.Print($"{servers[place].Number} | {line}")
+        );
         await processes.EndedAsync(stop);
     }
 
@@ -97,7 +108,11 @@ public sealed class ServerProcesses : IAsyncDisposable
 
     private ChildProcess Start(int place, IReadOnlyList<string> words)
     {
-        var child = ChildProcess.Start(words, line => _print(place, line), prepare: environment => ChildRuntime.Set(environment, _count));
+        var child = ChildProcess.Start(
+            words,
+            line => _print(place, line),
+            prepare: environment => ChildRuntime.Set(environment, _count)
+        );
         _ = TellEndAsync(child);
         return child;
     }
@@ -107,7 +122,9 @@ public sealed class ServerProcesses : IAsyncDisposable
         var end = await child.Ended;
         if (!_isEnding)
         {
-            ErrorLine.Tell($"process {child.Id} ended ({end}); this starts it again: {ChildProcess.LineOf(child.Words)}");
+            ErrorLine.Tell(
+                $"process {child.Id} ended ({end}); this starts it again: {ChildProcess.LineOf(child.Words)}"
+            );
         }
     }
 }

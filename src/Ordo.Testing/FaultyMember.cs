@@ -11,9 +11,18 @@ internal sealed class FaultyMember(OrdoFaults faults, Func<MemberHost> host) : I
 {
     public const int Number = 1;
 
-    private static readonly Failure NoLeader = new(FailureKind.NotDone, "No leader was found before the deadline (a fault of the test).");
-    private static readonly Failure Refused = new(FailureKind.NotDone, "Busy: the member takes no more requests (a fault of the test).");
-    private static readonly Failure NotSeen = new(FailureKind.Unknown, "The outcome was not seen before the deadline (a fault of the test). Retry with the same key.");
+    private static readonly Failure NoLeader = new(
+        FailureKind.NotDone,
+        "No leader was found before the deadline (a fault of the test)."
+    );
+    private static readonly Failure Refused = new(
+        FailureKind.NotDone,
+        "Busy: the member takes no more requests (a fault of the test)."
+    );
+    private static readonly Failure NotSeen = new(
+        FailureKind.Unknown,
+        "The outcome was not seen before the deadline (a fault of the test). Retry with the same key."
+    );
 
     public int Id => Number;
 
@@ -43,12 +52,20 @@ internal sealed class FaultyMember(OrdoFaults faults, Func<MemberHost> host) : I
         return fault.Kind == FaultKind.AnswerLost ? new CommandOutcome(default, NotSeen) : outcome;
     }
 
-    public Task<ReadOutcome<T>> ReadAsync<T>(Func<OrdoState, T> read, bool local, TimeSpan deadline) => faults.LeaderLost && !local
-        ? Task.FromResult(new ReadOutcome<T>(default, NoLeader))
-        : host().ReadAsync(read, local, deadline);
+    public Task<ReadOutcome<T>> ReadAsync<T>(Func<OrdoState, T> read, bool local, TimeSpan deadline) =>
+        faults.LeaderLost && !local
+            ? Task.FromResult(new ReadOutcome<T>(default, NoLeader))
+            : host().ReadAsync(read, local, deadline);
 
-    public Task<ReadOutcome<T>> ReadWhenAsync<T>(string name, Func<OrdoState, T?> read, bool local, TimeSpan deadline, CancellationToken cancellation)
-        where T : class => faults.LeaderLost && !local
+    public Task<ReadOutcome<T>> ReadWhenAsync<T>(
+        string name,
+        Func<OrdoState, T?> read,
+        bool local,
+        TimeSpan deadline,
+        CancellationToken cancellation
+    )
+        where T : class =>
+        faults.LeaderLost && !local
             ? Task.FromResult(new ReadOutcome<T>(default, NoLeader))
             : host().ReadWhenAsync(name, read, local, deadline, cancellation);
 
@@ -57,6 +74,10 @@ internal sealed class FaultyMember(OrdoFaults faults, Func<MemberHost> host) : I
         var cluster = await host().ClusterAsync();
         return !faults.LeaderLost
             ? cluster
-            : cluster with { Leader = null, Members = [.. cluster.Members.Select(member => member with { Role = "candidate" })] };
+            : cluster with
+            {
+                Leader = null,
+                Members = [.. cluster.Members.Select(member => member with { Role = "candidate" })],
+            };
     }
 }

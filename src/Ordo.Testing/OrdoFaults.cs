@@ -2,8 +2,9 @@ namespace Ordo.Testing;
 
 /// <summary>What goes wrong with the calls of a test member.</summary>
 /// <remarks>
-/// Each call that takes ids, creates, changes or removes uses up one fault, in the order they were set; reads use none. It ends as it does
-/// in production when its whole time-out has passed, but at once. All methods may be called from any thread.
+/// Each call that takes ids, creates, changes or removes uses up one fault, in the order they were set; reads use none.
+/// It ends as it does in production when its whole time-out has passed, but at once. All methods may be called from any
+/// thread.
 /// </remarks>
 public sealed class OrdoFaults
 {
@@ -12,9 +13,7 @@ public sealed class OrdoFaults
     private readonly List<HeldCall> _held = [];
     private volatile bool _leaderLost;
 
-    internal OrdoFaults()
-    {
-    }
+    internal OrdoFaults() { }
 
     /// <summary>How many faults are set and not used up.</summary>
     public int Planned
@@ -28,11 +27,15 @@ public sealed class OrdoFaults
         }
     }
 
-    /// <summary>The next calls are refused as a busy cluster refuses them: <c>OrdoNotDoneException</c>, and nothing happens.</summary>
+    /// <summary>
+    /// The next calls are refused as a busy cluster refuses them: <c>OrdoNotDoneException</c>, and nothing happens.
+    /// </summary>
     /// <param name="calls">How many, at least 1.</param>
     public void Refuse(int calls = 1) => Plan(FaultKind.Refused, calls);
 
-    /// <summary>The next calls are lost on their way to the cluster: <c>OrdoUnknownException</c>, and nothing happened.</summary>
+    /// <summary>
+    /// The next calls are lost on their way to the cluster: <c>OrdoUnknownException</c>, and nothing happened.
+    /// </summary>
     /// <param name="calls">How many, at least 1.</param>
     public void LoseRequests(int calls = 1) => Plan(FaultKind.RequestLost, calls);
 
@@ -41,7 +44,9 @@ public sealed class OrdoFaults
     /// <param name="calls">How many, at least 1.</param>
     public void LoseAnswers(int calls = 1) => Plan(FaultKind.AnswerLost, calls);
 
-    /// <summary>The next call waits on its way until it is released; cancelled meanwhile: <c>OrdoCanceledException</c>.</summary>
+    /// <summary>
+    /// The next call waits on its way until it is released; cancelled meanwhile: <c>OrdoCanceledException</c>.
+    /// </summary>
     public HeldCall Hold()
     {
         var held = new HeldCall();
@@ -54,11 +59,17 @@ public sealed class OrdoFaults
         return held;
     }
 
-    /// <summary>From now on nobody leads: every call is not done, linearizable reads included, until <see cref="Heal"/>.</summary>
-    /// <remarks>Local reads and the cluster's description are answered, as in production. Faults that are set wait meanwhile.</remarks>
+    /// <summary>
+    /// From now on nobody leads: every call is not done, linearizable reads included, until <see cref="Heal"/>.
+    /// </summary>
+    /// <remarks>
+    /// Local reads and the cluster's description are answered, as in production. Faults that are set wait meanwhile.
+    /// </remarks>
     public void LoseLeader() => _leaderLost = true;
 
-    /// <summary>Everything is well: the leader is back, faults not used up are forgotten, and held calls go on.</summary>
+    /// <summary>
+    /// Everything is well: the leader is back, faults not used up are forgotten, and held calls go on.
+    /// </summary>
     public void Heal()
     {
         List<HeldCall> held;
@@ -80,7 +91,9 @@ public sealed class OrdoFaults
     {
         lock (_lock)
         {
-            return _leaderLost ? new Fault(FaultKind.Refused) : _planned.TryDequeue(out var fault) ? fault : default;
+            return _leaderLost ? new Fault(FaultKind.Refused)
+                : _planned.TryDequeue(out var fault) ? fault
+                : default;
         }
     }
 
@@ -103,9 +116,7 @@ public sealed class HeldCall
     private readonly TaskCompletionSource _arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    internal HeldCall()
-    {
-    }
+    internal HeldCall() { }
 
     /// <summary>Completes when the call has stopped: it has left its caller, and the member has not seen it.</summary>
     public Task Arrived => _arrived.Task;

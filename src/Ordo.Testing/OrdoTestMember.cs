@@ -9,8 +9,9 @@ namespace Ordo.Testing;
 
 /// <summary>A cluster of one member in the memory of a test, without files and sockets.</summary>
 /// <remarks>
-/// It is the member, the order and the state that a server runs, over a disk in memory. What a test takes from <see cref="Client"/> it gets
-/// as from a server, and <see cref="Faults"/> lets calls fail as they do when servers fail.
+/// It is the member, the order and the state that a server runs, over a disk in memory. What a test takes from
+/// <see cref="Client"/> it gets as from a server, and <see cref="Faults"/> lets calls fail as they do when servers
+/// fail.
 /// </remarks>
 /// <example>
 /// <code>
@@ -55,13 +56,18 @@ public sealed class OrdoTestMember : IAsyncDisposable
     public void Advance(TimeSpan span)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(span, TimeSpan.Zero);
-        var time = _time as HandTime
-            ?? throw new InvalidOperationException($"This member goes by the clock in {nameof(OrdoTestOptions)}.{nameof(OrdoTestOptions.Time)}: move that one.");
+        var time =
+            _time as HandTime
+            ?? throw new InvalidOperationException(
+                $"This member goes by the clock in {nameof(OrdoTestOptions)}.{nameof(OrdoTestOptions.Time)}: move that one."
+            );
         time.Advance(span);
     }
 
     /// <summary>Kills the member and starts it again from its disk, as a crash of its process does.</summary>
-    /// <remarks>Calls under way end as their outcome was; what the member acknowledged is there. Faults stay as they were set.</remarks>
+    /// <remarks>
+    /// Calls under way end as their outcome was; what the member acknowledged is there. Faults stay as they were set.
+    /// </remarks>
     public async Task RestartAsync()
     {
         _disk.Kill();
@@ -77,18 +83,20 @@ public sealed class OrdoTestMember : IAsyncDisposable
         await _host.DisposeAsync();
     }
 
-    internal static MemberHost Open(MemoryDisk disk, TimeProvider time) => MemberHost.Open(
-        new MemberHostOptions
-        {
-            Self = FaultyMember.Number,
-            Members = [new ConfiguredMember(FaultyMember.Number, new DnsEndPoint("localhost", 0), "")],
-            DataDirectory = "memory",
-            Bootstrap = true,
-            SegmentBytes = 9 * 1024 * 1024, // One file of the log holds the largest batch.
-        },
-        NullLoggerFactory.Instance,
-        disk,
-        time);
+    internal static MemberHost Open(MemoryDisk disk, TimeProvider time) =>
+        MemberHost.Open(
+            new MemberHostOptions
+            {
+                Self = FaultyMember.Number,
+                Members = [new ConfiguredMember(FaultyMember.Number, new DnsEndPoint("localhost", 0), "")],
+                DataDirectory = "memory",
+                Bootstrap = true,
+                SegmentBytes = 9 * 1024 * 1024, // One file of the log holds the largest batch.
+            },
+            NullLoggerFactory.Instance,
+            disk,
+            time
+        );
 
     private async Task RunAsync()
     {

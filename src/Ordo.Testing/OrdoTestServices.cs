@@ -11,12 +11,16 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Puts the member of a whole program that is tested into memory.</summary>
 public static class OrdoTestServices
 {
-    /// <summary>Gives a program a member in memory, as <see cref="OrdoTestMember"/> is one, whatever its configuration says.</summary>
+    /// <summary>
+    /// Gives a program a member in memory, as <see cref="OrdoTestMember"/> is one, whatever its configuration says.
+    /// </summary>
     /// <remarks>
-    /// It stands in place of the member of <c>AddOrdoMember()</c> or the client of <c>AddOrdoClient()</c>, and opens no file and no port.
-    /// <see cref="OrdoFaults"/> is a service of the program from then on.
+    /// It stands in place of the member of <c>AddOrdoMember()</c> or the client of <c>AddOrdoClient()</c>, and opens no
+    /// file and no port. <see cref="OrdoFaults"/> is a service of the program from then on.
     /// </remarks>
-    /// <param name="services">The program's, with its own in them: in <c>ConfigureTestServices</c> of <c>WebApplicationFactory</c>.</param>
+    /// <param name="services">
+    /// The program's, with its own in them: in <c>ConfigureTestServices</c> of <c>WebApplicationFactory</c>.
+    /// </param>
     /// <param name="options">Null for the defaults.</param>
     /// <exception cref="ArgumentException">An option is outside its limits.</exception>
     public static IServiceCollection UseOrdoInMemory(this IServiceCollection services, OrdoTestOptions? options = null)
@@ -24,15 +28,22 @@ public static class OrdoTestServices
         ArgumentNullException.ThrowIfNull(services);
         var given = OrdoTestOptions.Checked(options);
         services.AddOrdoMember(BeAlone);
-        services.Replace(ServiceDescriptor.Singleton<OpenMember>((_, _) => OrdoTestMember.Open(new MemoryDisk(), given.Time ?? new HandTime(OrdoTestOptions.Start))));
+        services.Replace(
+            ServiceDescriptor.Singleton<OpenMember>(
+                (_, _) => OrdoTestMember.Open(new MemoryDisk(), given.Time ?? new HandTime(OrdoTestOptions.Start))
+            )
+        );
         services.Replace(ServiceDescriptor.Singleton(new OrdoFaults()));
-        services.Replace(ServiceDescriptor.Singleton<IOrdoClient>(provider =>
-        {
-            var program = provider.GetRequiredService<EmbeddedMember>();
-            var member = new FaultyMember(
-                provider.GetRequiredService<OrdoFaults>(), () => program.Host ?? throw new InvalidOperationException("The program that is tested has not started."));
-            return new MemberClient(member, () => given.Timeout, TimeProvider.System);
-        }));
+        services.Replace(
+            ServiceDescriptor.Singleton<IOrdoClient>(provider =>
+            {
+                var program = provider.GetRequiredService<EmbeddedMember>();
+                var member = new FaultyMember(provider.GetRequiredService<OrdoFaults>(), () =>
+                    program.Host ?? throw new InvalidOperationException("The program that is tested has not started.")
+                );
+                return new MemberClient(member, () => given.Timeout, TimeProvider.System);
+            })
+        );
         return services;
     }
 

@@ -11,10 +11,14 @@ using Ordo.Commands;
 namespace Ordo;
 
 /// <summary>From arguments to an exit code: 0 for success, 1 for a failure, 2 for a call that makes no sense.</summary>
-/// <remarks>Results are on standard output; everything else, such as the one line of a failure, is on standard error.</remarks>
+/// <remarks>
+/// Results are on standard output; everything else, such as the one line of a failure, is on standard error.
+/// </remarks>
 internal static class OrdoProgram
 {
-    /// <summary>The verbs in the order of the help text. Only the one that is called is built, or all to list them.</summary>
+    /// <summary>
+    /// The verbs in the order of the help text. Only the one that is called is built, or all to list them.
+    /// </summary>
     private static readonly (string Name, Func<Verb> Create)[] Verbs =
     [
         ("up", UpCommand.Create),
@@ -40,7 +44,8 @@ internal static class OrdoProgram
     public static int Run(string[] args, params (string Name, Func<Verb> Create)[] more)
     {
         StandardOutput.Install();
-        var parsed = Root(args, [.. Verbs, .. more]).Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        var parsed = Root(args, [.. Verbs, .. more])
+            .Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Action is null or ParseErrorAction)
         {
             return Fail(UsageLine(parsed), CommandException.Usage);
@@ -49,7 +54,9 @@ internal static class OrdoProgram
         try
         {
             // Verbs that run for long handle signals themselves; the others end by the signal.
-            return parsed.Invoke(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
+            return parsed.Invoke(
+                new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null }
+            );
         }
         catch (CommandException failure)
         {
@@ -59,7 +66,8 @@ internal static class OrdoProgram
         {
             return CommandException.Failed;
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or SocketException or OrdoException)
+        catch (Exception failure)
+            when (failure is IOException or UnauthorizedAccessException or SocketException or OrdoException)
         {
             return Fail(failure.Message, CommandException.Failed);
         }
@@ -91,7 +99,10 @@ internal static class OrdoProgram
         var error = parsed.Errors.Count > 0 ? parsed.Errors[0].Message : "Required command was not provided.";
         if (parsed.CommandResult.Command is { Action: null, Subcommands.Count: > 0 })
         {
-            error = parsed.UnmatchedTokens.Count > 0 ? $"there is no '{path} {parsed.UnmatchedTokens[0]}'" : "a verb is missing";
+            error =
+                parsed.UnmatchedTokens.Count > 0
+                    ? $"there is no '{path} {parsed.UnmatchedTokens[0]}'"
+                    : "a verb is missing";
         }
 
         return $"{error.ReplaceLineEndings(" ").TrimEnd('.')}; see '{path} --help'.";

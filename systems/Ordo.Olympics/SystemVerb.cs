@@ -3,20 +3,23 @@ using Ordo.Olympics.Commands;
 
 namespace Ordo.Olympics;
 
-/// <summary>What this system adds to the executable <c>ordo</c>, which finds it by its name and calls it when the verb is typed.</summary>
+/// <summary>
+/// What this system adds to the executable <c>ordo</c>, which finds it by its name and calls it when the verb is typed.
+/// </summary>
 public static class SystemVerb
 {
     /// <summary>The word on the command line.</summary>
     public const string Name = "olympics";
 
     /// <summary>Builds the verb with one line for each of its own verbs.</summary>
-    public static Verb Create() => new(Name, "Scores and medals of the games, which no crash stops.", $"ordo {Name} up")
-    {
-        ServerCommands.CreateUp(),
-        ServerCommands.CreateDispatcher(),
-        ServerCommands.CreateFrontEnd(),
-        ServerCommands.CreateDatabase(),
-        ClientCommands.CreateClient(),
-        ClientCommands.CreateCacofonix(),
-    };
+    public static Verb Create() =>
+        new(Name, "Scores and medals of the games, which no crash stops.", $"ordo {Name} up")
+        {
+            ServerCommands.CreateUp(),
+            ServerCommands.CreateDispatcher(),
+            ServerCommands.CreateFrontEnd(),
+            ServerCommands.CreateDatabase(),
+            ClientCommands.CreateClient(),
+            ClientCommands.CreateCacofonix(),
+        };
 }

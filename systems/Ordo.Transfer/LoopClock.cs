@@ -11,5 +11,6 @@ internal static class LoopClock
 
     /// <summary>How long to wait for an instant, as <see cref="Udp.UdpPort.Wait"/> has it.</summary>
     /// <returns>Microseconds, at least 0; -1 for <see cref="Instant.Forever"/>.</returns>
-    public static long MicrosecondsTo(Instant deadline) => deadline >= Instant.Forever ? -1 : Math.Max(0, deadline.Microseconds - Now.Microseconds);
+    public static long MicrosecondsTo(Instant deadline) =>
+        deadline >= Instant.Forever ? -1 : Math.Max(0, deadline.Microseconds - Now.Microseconds);
 }

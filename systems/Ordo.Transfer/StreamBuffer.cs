@@ -2,8 +2,8 @@ namespace Ordo.Transfer;
 
 /// <summary>The bytes of a stream between the loop that owns the port and the thread that owns the files.</summary>
 /// <remarks>
-/// It is a ring of fixed size, so that a file of any size takes the same memory. What lies between <see cref="Start"/> and
-/// <see cref="End"/> is whole; only one thread moves each of the two.
+/// It is a ring of fixed size, so that a file of any size takes the same memory. What lies between <see cref="Start"/>
+/// and <see cref="End"/> is whole; only one thread moves each of the two.
 /// </remarks>
 internal sealed class StreamBuffer(int size)
 {

@@ -9,7 +9,9 @@ public sealed class Chromium : IAsyncLifetime
     /// <summary>Where the distribution's package puts it.</summary>
     private const string Program = "/usr/bin/chromium";
 
-    /// <summary>Enough for a machine that does ten other things at once. What is waited for comes within a second otherwise.</summary>
+    /// <summary>
+    /// Enough for a machine that does ten other things at once. What is waited for comes within a second otherwise.
+    /// </summary>
     private const float TimeoutMs = 60_000;
 
     private IPlaywright? _playwright;
@@ -23,7 +25,14 @@ public sealed class Chromium : IAsyncLifetime
         }
 
         _playwright = await Playwright.CreateAsync();
-        _browser = await _playwright.Chromium.LaunchAsync(new() { ExecutablePath = Program, Args = ["--no-sandbox"], Timeout = TimeoutMs });
+        _browser = await _playwright.Chromium.LaunchAsync(
+            new()
+            {
+                ExecutablePath = Program,
+                Args = ["--no-sandbox"],
+                Timeout = TimeoutMs,
+            }
+        );
         Assertions.SetDefaultExpectTimeout(TimeoutMs);
     }
 

@@ -2,7 +2,10 @@ using Microsoft.Playwright;
 
 namespace Ordo.Browser;
 
-/// <summary>What a browser complains of: an error of the page, a line on its console, or what its policy forbids, which Chromium says there, too.</summary>
+/// <summary>
+/// What a browser complains of: an error of the page, a line on its console, or what its policy forbids, which Chromium
+/// says there, too.
+/// </summary>
 public sealed class Complaints
 {
     private readonly List<string> _all = [];
@@ -12,7 +15,10 @@ public sealed class Complaints
         page.PageError += (_, error) => Add(error);
         page.Console += (_, message) =>
         {
-            if (message.Type is "error" or "warning" && !(MayLoseServer && message.Text.Contains("net::ERR_", StringComparison.Ordinal)))
+            if (
+                message.Type is "error" or "warning"
+                && !(MayLoseServer && message.Text.Contains("net::ERR_", StringComparison.Ordinal))
+            )
             {
                 Add(message.Text);
             }

@@ -9,7 +9,9 @@ public sealed class SystemVerbTests
         var verb = SystemVerb.Create();
         Assert.Equal("classic", verb.Name);
         Assert.Equal(["sequencer", "primary", "files", "raft"], verb.Subcommands.Select(inner => inner.Name));
-        Assert.All(verb.Subcommands, inner => Assert.Contains("client", inner.Subcommands.Select(client => client.Name)));
+        Assert.All(verb.Subcommands, inner =>
+            Assert.Contains("client", inner.Subcommands.Select(client => client.Name))
+        );
     }
 
     [Theory]
@@ -17,5 +19,6 @@ public sealed class SystemVerbTests
     [InlineData("primary server 0", "N must be 1 to 25, not '0'")]
     [InlineData("primary client localhost x", "PORT must be 1 to 65535, not 'x'")]
     [InlineData("files client localhost 65536", "PORT must be 1 to 65535, not '65536'")]
-    public void A_wrong_number_is_one_line(string arguments, string line) => Assert.Equal(line, Assert.Single(SystemVerb.Create().Parse(arguments).Errors).Message);
+    public void A_wrong_number_is_one_line(string arguments, string line) =>
+        Assert.Equal(line, Assert.Single(SystemVerb.Create().Parse(arguments).Errors).Message);
 }

@@ -3,7 +3,9 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>A cluster is saved while it serves, and another one begins from what was saved: no number is given twice.</summary>
+/// <summary>
+/// A cluster is saved while it serves, and another one begins from what was saved: no number is given twice.
+/// </summary>
 public sealed class BackupTests
 {
     [Fact]
@@ -13,26 +15,47 @@ public sealed class BackupTests
         await cluster.PrintedAsync("next", "invoices", "--count", "10");
         await cluster.PrintedAsync("next", "tickets", "--key", "k");
         await cluster.PrintedAsync("topic", "publish", "news", "hello");
-        Assert.StartsWith("wrote ordo.backup, ", Assert.Single(await cluster.PrintedAsync("backup", "ordo.backup")), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "wrote ordo.backup, ",
+            Assert.Single(await cluster.PrintedAsync("backup", "ordo.backup")),
+            StringComparison.Ordinal
+        );
         await cluster.PrintedAsync("next", "invoices", "--count", "5");
 
         var restored = await RestoreAsync(cluster.Folder, "restore", "ordo.backup");
         await using var up = RunningProgram.Ordo(cluster.Folder, "up", "--data", "restored", "--json");
         await up.LineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
-        (await OrdoAsync("next", "invoices")).SaysOnly(1, "restored from a backup", "which keys were used", "ordo seq release --above invoices=ID");
+        (await OrdoAsync("next", "invoices")).SaysOnly(
+            1,
+            "restored from a backup",
+            "which keys were used",
+            "ordo seq release --above invoices=ID"
+        );
         (await OrdoAsync("next", "new")).SaysOnly(1, "restored from a backup");
         Assert.Equal(["1"], (await OrdoAsync("next", "tickets", "--key", "k")).Succeeded()); // The backup knows the key.
 
-        await File.WriteAllTextAsync(Path.Combine(cluster.Folder, "last"), "# from the books\ninvoices 15\n\nnew=7\n", TestContext.Current.CancellationToken);
-        Assert.Equal(["invoices goes on", "new goes on"], (await OrdoAsync("seq", "release", "--above", "last")).Succeeded());
+        await File.WriteAllTextAsync(
+            Path.Combine(cluster.Folder, "last"),
+            "# from the books\ninvoices 15\n\nnew=7\n",
+            TestContext.Current.CancellationToken
+        );
+        Assert.Equal(
+            ["invoices goes on", "new goes on"],
+            (await OrdoAsync("seq", "release", "--above", "last")).Succeeded()
+        );
         Assert.Equal(["16"], (await OrdoAsync("next", "invoices")).Succeeded());
         Assert.Equal(["8"], (await OrdoAsync("next", "new")).Succeeded());
         (await OrdoAsync("next", "tickets")).SaysOnly(1, "restored from a backup");
-        Assert.StartsWith("all sequences of the backup go on", Assert.Single((await OrdoAsync("seq", "release", "--advance", "100")).Succeeded()), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "all sequences of the backup go on",
+            Assert.Single((await OrdoAsync("seq", "release", "--advance", "100")).Succeeded()),
+            StringComparison.Ordinal
+        );
         Assert.Equal(["102"], (await OrdoAsync("next", "tickets")).Succeeded());
         Assert.Equal(["1\thello"], (await OrdoAsync("topic", "read", "news")).Succeeded());
 
-        Task<Finished> OrdoAsync(params string[] arguments) => RunningProgram.RunOrdoAsync(cluster.Folder, [.. arguments, "--server", restored]);
+        Task<Finished> OrdoAsync(params string[] arguments) =>
+            RunningProgram.RunOrdoAsync(cluster.Folder, [.. arguments, "--server", restored]);
     }
 
     [Fact]
@@ -45,7 +68,16 @@ public sealed class BackupTests
         }
 
         var left = await cluster.LeaderAsync();
-        (await RunningProgram.RunOrdoAsync(cluster.Folder, "cluster", "recover", $"member-{left}", "--data", "restored")).SaysOnly(1, "Nothing was restored", "in use");
+        (
+            await RunningProgram.RunOrdoAsync(
+                cluster.Folder,
+                "cluster",
+                "recover",
+                $"member-{left}",
+                "--data",
+                "restored"
+            )
+        ).SaysOnly(1, "Nothing was restored", "in use");
         foreach (var member in cluster.Members)
         {
             await cluster.KillAsync(member.Id);
@@ -54,7 +86,10 @@ public sealed class BackupTests
         var restored = await RestoreAsync(cluster.Folder, "cluster recover", $"member-{left}", "--advance", "1000");
         await using var up = RunningProgram.Ordo(cluster.Folder, "up", "--data", "restored", "--json");
         await up.LineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
-        Assert.Equal(["1004"], (await RunningProgram.RunOrdoAsync(cluster.Folder, "next", "invoices", "--server", restored)).Succeeded());
+        Assert.Equal(
+            ["1004"],
+            (await RunningProgram.RunOrdoAsync(cluster.Folder, "next", "invoices", "--server", restored)).Succeeded()
+        );
     }
 
     [Fact]
@@ -62,7 +97,17 @@ public sealed class BackupTests
     {
         await using var cluster = await ServedCluster.StartAsync(3);
         Assert.Equal(1, (await cluster.Member(1).NextAsync("invoices")).First);
-        (await RunningProgram.RunOrdoAsync(cluster.Folder, "backup", "kept/", "--keep", "1", "--server", cluster.Member(2).Address)).Succeeded();
+        (
+            await RunningProgram.RunOrdoAsync(
+                cluster.Folder,
+                "backup",
+                "kept/",
+                "--keep",
+                "1",
+                "--server",
+                cluster.Member(2).Address
+            )
+        ).Succeeded();
         foreach (var member in cluster.Members)
         {
             await cluster.KillAsync(member.Id);
@@ -70,7 +115,21 @@ public sealed class BackupTests
         }
 
         var backup = Assert.Single(Directory.GetFiles(Path.Combine(cluster.Folder, "kept")));
-        (await RunningProgram.RunOrdoAsync(cluster.Folder, "restore", backup, "--config", "ordo.json", "--member", "2", "--data", "member-2", "--above", "invoices=70")).Succeeded();
+        (
+            await RunningProgram.RunOrdoAsync(
+                cluster.Folder,
+                "restore",
+                backup,
+                "--config",
+                "ordo.json",
+                "--member",
+                "2",
+                "--data",
+                "member-2",
+                "--above",
+                "invoices=70"
+            )
+        ).Succeeded();
         foreach (var id in new[] { 2, 1, 3 })
         {
             cluster.StartMember(id);
@@ -88,30 +147,52 @@ public sealed class BackupTests
         await cluster.PrintedAsync("backup", "ordo.backup");
         var file = Path.Combine(cluster.Folder, "ordo.backup");
         var whole = await File.ReadAllBytesAsync(file, TestContext.Current.CancellationToken);
-        await File.WriteAllBytesAsync(Path.Combine(cluster.Folder, "cut"), whole[..^9], TestContext.Current.CancellationToken);
-        await File.WriteAllTextAsync(Path.Combine(cluster.Folder, "foreign"), "hello", TestContext.Current.CancellationToken);
+        await File.WriteAllBytesAsync(
+            Path.Combine(cluster.Folder, "cut"),
+            whole[..^9],
+            TestContext.Current.CancellationToken
+        );
+        await File.WriteAllTextAsync(
+            Path.Combine(cluster.Folder, "foreign"),
+            "hello",
+            TestContext.Current.CancellationToken
+        );
         (await RestoreAsync("cut", "new")).SaysOnly(1, "cut off or damaged");
         (await RestoreAsync("foreign", "new")).SaysOnly(1, "no backup of an Ordo cluster");
         (await RestoreAsync("missing", "new")).SaysOnly(1, "missing");
-        (await RestoreAsync("ordo.backup", "new", "--above", "invoices")).SaysOnly(2, "--above must be NAME=ID or a file");
-        (await RestoreAsync("ordo.backup", "new", "--above", "invoices=1", "--above", "invoices=2")).SaysOnly(2, "'invoices' twice");
+        (await RestoreAsync("ordo.backup", "new", "--above", "invoices")).SaysOnly(
+            2,
+            "--above must be NAME=ID or a file"
+        );
+        (await RestoreAsync("ordo.backup", "new", "--above", "invoices=1", "--above", "invoices=2")).SaysOnly(
+            2,
+            "'invoices' twice"
+        );
         (await RestoreAsync("ordo.backup", "new", "--as-is", "--advance", "2")).SaysOnly(2, "not both");
         Assert.False(Directory.Exists(Path.Combine(cluster.Folder, "new")));
         (await RestoreAsync("ordo.backup", "ordo-data")).SaysOnly(1, "'ordo-data' is in use");
         (await cluster.OrdoAsync("seq", "release")).SaysOnly(2, "--above NAME=ID, --advance N or --as-is");
         (await cluster.OrdoAsync("backup", "ordo.backup", "--keep", "3")).SaysOnly(2, "want a directory");
-        (await RunningProgram.RunOrdoAsync(cluster.Folder, "backup", "ordo.backup", "--server", $"{FreePorts.Tcp()}")).SaysOnly(1, "No member gave a backup");
+        (
+            await RunningProgram.RunOrdoAsync(cluster.Folder, "backup", "ordo.backup", "--server", $"{FreePorts.Tcp()}")
+        ).SaysOnly(1, "No member gave a backup");
         Assert.Equal(whole, await File.ReadAllBytesAsync(file, TestContext.Current.CancellationToken));
         Assert.Equal(["2"], await cluster.PrintedAsync("next", "invoices"));
 
-        Task<Finished> RestoreAsync(string from, string to, params string[] more) => RunningProgram.RunOrdoAsync(cluster.Folder, ["restore", from, "--data", to, .. more]);
+        Task<Finished> RestoreAsync(string from, string to, params string[] more) =>
+            RunningProgram.RunOrdoAsync(cluster.Folder, ["restore", from, "--data", to, .. more]);
     }
 
     [Fact]
     public async Task A_schedule_keeps_as_many_backups_as_it_is_told()
     {
         await using var cluster = await UpCluster.StartAsync(members: 1);
-        await using var backup = RunningProgram.Start(cluster.Folder, Repository.Ordo, ["backup", "kept/", "--every", "1s", "--keep", "2"], cluster.Environment);
+        await using var backup = RunningProgram.Start(
+            cluster.Folder,
+            Repository.Ordo,
+            ["backup", "kept/", "--every", "1s", "--keep", "2"],
+            cluster.Environment
+        );
         for (var taken = 0; taken < 3; taken++)
         {
             await backup.NextAsync(line => line.StartsWith("wrote kept/ordo-", StringComparison.Ordinal));
@@ -119,10 +200,18 @@ public sealed class BackupTests
 
         Assert.Equal(0, await backup.StopAsync());
         var written = backup.Output.Select(line => line.Split(' ')[1].TrimEnd(',')).ToList();
-        Assert.Equal(written.TakeLast(2), Directory.GetFiles(Path.Combine(cluster.Folder, "kept")).Select(file => Path.GetRelativePath(cluster.Folder, file)).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            written.TakeLast(2),
+            Directory
+                .GetFiles(Path.Combine(cluster.Folder, "kept"))
+                .Select(file => Path.GetRelativePath(cluster.Folder, file))
+                .Order(StringComparer.Ordinal)
+        );
     }
 
-    /// <summary>Makes a new cluster of three members in the folder <c>restored</c>, and gives the address of one.</summary>
+    /// <summary>
+    /// Makes a new cluster of three members in the folder <c>restored</c>, and gives the address of one.
+    /// </summary>
     private static async Task<string> RestoreAsync(string folder, string verb, params string[] arguments)
     {
         var port = MemberPorts.Base(3);

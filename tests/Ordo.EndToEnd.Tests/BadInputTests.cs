@@ -30,7 +30,14 @@ public sealed class BadInputTests
     [InlineData("--key-retention must be 1 second to 30 days", "seq", "set", "invoices", "--key-retention", "31d")]
     [InlineData("needs --yes; nothing was removed", "seq", "rm", "invoices")]
     [InlineData("needs --yes; nothing was removed", "topic", "rm", "news")]
-    [InlineData("--max-age must be 1 second to 36500 days, or 0 for ever", "topic", "create", "news", "--max-age", "long")]
+    [InlineData(
+        "--max-age must be 1 second to 36500 days, or 0 for ever",
+        "topic",
+        "create",
+        "news",
+        "--max-age",
+        "long"
+    )]
     [InlineData("OFFSET must be 1 or more, not '0'", "topic", "skip", "news", "0")]
     [InlineData("--step must be 1 to 1000000000", "seq", "create", "invoices", "--step", "-1")]
     [InlineData("--members must be 1 to 9, not '10'", "up", "--members", "10")]
@@ -47,7 +54,12 @@ public sealed class BadInputTests
     public async Task Servers_in_the_environment_that_make_no_sense_are_one_line_too()
     {
         var environment = new Dictionary<string, string> { ["ORDO_SERVER"] = "nowhere" };
-        var next = await RunningProgram.RunAsync(Path.GetTempPath(), Repository.Ordo, ["next", "invoices"], environment);
+        var next = await RunningProgram.RunAsync(
+            Path.GetTempPath(),
+            Repository.Ordo,
+            ["next", "invoices"],
+            environment
+        );
         next.SaysOnly(2, "ORDO_SERVER", "host:port", "'nowhere'");
     }
 
@@ -55,7 +67,11 @@ public sealed class BadInputTests
     public async Task A_path_without_a_log_is_one_line()
     {
         using var folder = new TemporaryFolder();
-        (await RunningProgram.RunOrdoAsync(folder.Path, "wal", "nowhere")).SaysOnly(1, "no 'nowhere'", "ordo-data/member-1");
+        (await RunningProgram.RunOrdoAsync(folder.Path, "wal", "nowhere")).SaysOnly(
+            1,
+            "no 'nowhere'",
+            "ordo-data/member-1"
+        );
         (await RunningProgram.RunOrdoAsync(folder.Path, "wal", ".")).SaysOnly(1, "no log in '.'");
     }
 
@@ -63,11 +79,44 @@ public sealed class BadInputTests
     public async Task Every_verb_has_help_with_an_example()
     {
         string[] verbs =
-            ["up", "serve", "next", "client", "seq", "seq ls", "seq create", "seq show", "seq set", "seq rm", "seq register", "seq void", "seq close", "seq check",
-             "topic", "topic ls", "topic create", "topic show", "topic set", "topic rm", "topic publish", "topic read", "topic move", "topic skip", "cluster", "cluster status", "wal", "bench", "bench next", "demo", "completion"];
+        [
+            "up",
+            "serve",
+            "next",
+            "client",
+            "seq",
+            "seq ls",
+            "seq create",
+            "seq show",
+            "seq set",
+            "seq rm",
+            "seq register",
+            "seq void",
+            "seq close",
+            "seq check",
+            "topic",
+            "topic ls",
+            "topic create",
+            "topic show",
+            "topic set",
+            "topic rm",
+            "topic publish",
+            "topic read",
+            "topic move",
+            "topic skip",
+            "cluster",
+            "cluster status",
+            "wal",
+            "bench",
+            "bench next",
+            "demo",
+            "completion",
+        ];
         foreach (var verb in verbs)
         {
-            var help = (await RunningProgram.RunOrdoAsync(Path.GetTempPath(), [.. verb.Split(' '), "--help"])).Succeeded();
+            var help = (
+                await RunningProgram.RunOrdoAsync(Path.GetTempPath(), [.. verb.Split(' '), "--help"])
+            ).Succeeded();
             var examples = help.SkipWhile(line => line != "Examples:");
             Assert.Contains(examples, line => line.StartsWith($"  ordo {verb}", StringComparison.Ordinal));
         }
@@ -85,15 +134,26 @@ public sealed class BadInputTests
         Assert.Equal((1, 0), (other.ExitCode, same.ExitCode));
         (await cluster.OrdoAsync("next", "tickets")).SaysOnly(1, "was removed", "start 3");
 
-        Task<Finished> InTerminalAsync(string input) => RunningProgram.RunAsync(
-            Path.GetTempPath(), "script", ["-qec", $"'{Repository.Ordo}' seq rm tickets --server {cluster.Member(1).Address}", "/dev/null"], input: input);
+        Task<Finished> InTerminalAsync(string input) =>
+            RunningProgram.RunAsync(
+                Path.GetTempPath(),
+                "script",
+                ["-qec", $"'{Repository.Ordo}' seq rm tickets --server {cluster.Member(1).Address}", "/dev/null"],
+                input: input
+            );
     }
 
     [Fact]
     public async Task Without_a_cluster_a_verb_says_how_to_get_one()
     {
         var port = FreePorts.Tcp();
-        var next = await RunningProgram.RunOrdoAsync(Path.GetTempPath(), "next", "invoices", "--server", $"127.0.0.1:{port}");
+        var next = await RunningProgram.RunOrdoAsync(
+            Path.GetTempPath(),
+            "next",
+            "invoices",
+            "--server",
+            $"127.0.0.1:{port}"
+        );
         next.SaysOnly(1, $"127.0.0.1:{port}", "ordo up");
     }
 
@@ -102,19 +162,38 @@ public sealed class BadInputTests
     {
         await using var cluster = await UpCluster.StartAsync();
         (await cluster.OrdoAsync("seq", "show", "nothing")).SaysOnly(1, "no sequence 'nothing'");
-        Assert.Equal(["created tickets"], await cluster.PrintedAsync("seq", "create", "tickets", "--start", "100", "--step", "10"));
-        Assert.Equal(["exists tickets"], await cluster.PrintedAsync("seq", "create", "tickets", "--start", "100", "--step", "10"));
+        Assert.Equal(
+            ["created tickets"],
+            await cluster.PrintedAsync("seq", "create", "tickets", "--start", "100", "--step", "10")
+        );
+        Assert.Equal(
+            ["exists tickets"],
+            await cluster.PrintedAsync("seq", "create", "tickets", "--start", "100", "--step", "10")
+        );
         (await cluster.OrdoAsync("seq", "create", "tickets", "--start", "1")).SaysOnly(1, "exists with start 100");
         Assert.Equal(["100", "110", "120"], await cluster.PrintedAsync("next", "tickets", "--count", "3"));
-        var shown = await cluster.PrintedAsync("seq", "show", "tickets", "--local", "--server", cluster.Member(1).Address);
+        var shown = await cluster.PrintedAsync(
+            "seq",
+            "show",
+            "tickets",
+            "--local",
+            "--server",
+            cluster.Member(1).Address
+        );
         Assert.Contains("last: 120", shown);
         Assert.Equal(["name     last  step", "tickets  120   10"], await cluster.PrintedAsync("seq", "ls"));
-        Assert.Equal(["tickets keeps new keys for 36 hours"], await cluster.PrintedAsync("seq", "set", "tickets", "--key-retention", "36h"));
+        Assert.Equal(
+            ["tickets keeps new keys for 36 hours"],
+            await cluster.PrintedAsync("seq", "set", "tickets", "--key-retention", "36h")
+        );
         Assert.Contains("keys kept for: 36 hours", await cluster.PrintedAsync("seq", "show", "tickets"));
         Assert.Equal(["removed tickets"], await cluster.PrintedAsync("seq", "rm", "tickets", "--yes"));
         (await cluster.OrdoAsync("seq", "rm", "tickets", "--yes")).SaysOnly(1, "no sequence 'tickets'");
         (await cluster.OrdoAsync("next", "tickets")).SaysOnly(1, "was removed", "start 130");
-        Assert.Equal(["created tickets; the one that was removed would have gone on with 130"], await cluster.PrintedAsync("seq", "create", "tickets"));
+        Assert.Equal(
+            ["created tickets; the one that was removed would have gone on with 130"],
+            await cluster.PrintedAsync("seq", "create", "tickets")
+        );
     }
 
     [Fact]
@@ -136,7 +215,14 @@ public sealed class BadInputTests
     {
         using var folder = new TemporaryFolder();
         await File.WriteAllTextAsync(Path.Combine(folder.Path, "page"), "text", TestContext.Current.CancellationToken);
-        var up = await RunningProgram.RunOrdoAsync(folder.Path, "up", "--data", data, "--base-port", $"{MemberPorts.Base(3)}");
+        var up = await RunningProgram.RunOrdoAsync(
+            folder.Path,
+            "up",
+            "--data",
+            data,
+            "--base-port",
+            $"{MemberPorts.Base(3)}"
+        );
         up.SaysOnly(1, $"'{data}' cannot hold the data", "Give --data a directory that can be written");
     }
 
@@ -145,7 +231,14 @@ public sealed class BadInputTests
     {
         await using var cluster = await ServedCluster.StartAsync(3);
         await cluster.KillAsync(2);
-        var serve = await RunningProgram.RunOrdoAsync(cluster.Folder, "serve", "--member", "2", "--set", "listen=192.0.2.1");
+        var serve = await RunningProgram.RunOrdoAsync(
+            cluster.Folder,
+            "serve",
+            "--member",
+            "2",
+            "--set",
+            "listen=192.0.2.1"
+        );
         serve.SaysOnly(1, "ordo: ", "address");
     }
 
@@ -154,7 +247,14 @@ public sealed class BadInputTests
     {
         await using var cluster = await UpCluster.StartAsync();
         (await RunningProgram.RunOrdoAsync(cluster.Folder, "up")).SaysOnly(1, "in use");
-        var member = await RunningProgram.RunOrdoAsync(cluster.Folder, "serve", "--config", "ordo-data/ordo.json", "--member", "1");
+        var member = await RunningProgram.RunOrdoAsync(
+            cluster.Folder,
+            "serve",
+            "--config",
+            "ordo-data/ordo.json",
+            "--member",
+            "1"
+        );
         member.SaysOnly(1, "in use");
         Assert.Equal(1, (await cluster.Member(1).NextAsync("invoices")).First);
     }
@@ -164,7 +264,10 @@ public sealed class BadInputTests
     {
         await using var cluster = await UpCluster.StartAsync();
         await cluster.Up.StopAsync();
-        (await RunningProgram.RunOrdoAsync(cluster.Folder, "up", "--members", "5")).SaysOnly(2, "cluster of 3 members, not of 5");
+        (await RunningProgram.RunOrdoAsync(cluster.Folder, "up", "--members", "5")).SaysOnly(
+            2,
+            "cluster of 3 members, not of 5"
+        );
         (await RunningProgram.RunOrdoAsync(cluster.Folder, "up", "--base-port", "7000")).SaysOnly(2, "has other ports");
     }
 
@@ -202,7 +305,9 @@ public sealed class BadInputTests
         var hello = new ByteWriter();
         HelloCodec.Write(hello, new Hello(from, to, marks[from], Roster.Formed(Guid.NewGuid(), marks)));
 
-        var answer = new ReadOnlySequence<byte>(await TalkAsync(cluster.Member(1).PeerPort, hello.Written.ToArray(), ends: false));
+        var answer = new ReadOnlySequence<byte>(
+            await TalkAsync(cluster.Member(1).PeerPort, hello.Written.ToArray(), ends: false)
+        );
         Assert.Equal(FrameRead.Frame, FrameCodec.TryRead(ref answer, out _));
         Assert.True(answer.IsEmpty, "The connection is closed behind the greeting.");
         await Until.TrueAsync("the refusal is logged", () => cluster.Up.Errors.Any(Tells));
@@ -238,7 +343,12 @@ public sealed class BadInputTests
         Assert.Equal(1, await refused.ExitAsync());
         Assert.Contains("start a newer ordo", refused.Errors[^1], StringComparison.Ordinal);
         Assert.Equal(1, (await cluster.Member(1).NextAsync("invoices")).First);
-        (await RunningProgram.RunOrdoAsync(cluster.Folder, "serve", "--member", "4")).SaysOnly(2, "member", "'4'", "1, 2, 3");
+        (await RunningProgram.RunOrdoAsync(cluster.Folder, "serve", "--member", "4")).SaysOnly(
+            2,
+            "member",
+            "'4'",
+            "1, 2, 3"
+        );
     }
 
     [Fact]
@@ -281,8 +391,8 @@ public sealed class BadInputTests
     }
 
     /// <summary>
-    /// Sends bytes to a port, and says when it is told to that nothing follows; gives what comes back until the other side ends the
-    /// connection.
+    /// Sends bytes to a port, and says when it is told to that nothing follows; gives what comes back until the other
+    /// side ends the connection.
     /// </summary>
     private static async Task<byte[]> TalkAsync(int port, byte[] bytes, bool ends)
     {

@@ -3,10 +3,12 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary><c>ordo bench</c>, so short that its figures mean nothing: what it measures with, what it checks, and what it leaves behind.</summary>
+/// <summary>
+/// <c>ordo bench</c>, so short that its figures mean nothing: what it measures with, what it checks, and what it leaves
+/// behind.
+/// </summary>
 public sealed class BenchTests
 {
-
     private static readonly string[] Short = ["bench", "next", "--seconds", "1", "--warm-up", "0.1", "--callers"];
 
     /// <summary>What only the founders measure with: <c>ordo</c> with more verbs.</summary>
@@ -23,7 +25,19 @@ public sealed class BenchTests
         Assert.Equal([(1, "leader"), (1, "follower"), (8, "all")], results.Select(Run));
         foreach (var result in results)
         {
-            foreach (var figure in new[] { "idsPerSecond", "p50Ms", "p99Ms", "flushesPerId", "memberCpuMicrosPerId", "memberBytesPerId", "clientCpuMicrosPerId", "clientBytesPerId" })
+            foreach (
+                var figure in new[]
+                {
+                    "idsPerSecond",
+                    "p50Ms",
+                    "p99Ms",
+                    "flushesPerId",
+                    "memberCpuMicrosPerId",
+                    "memberBytesPerId",
+                    "clientCpuMicrosPerId",
+                    "clientBytesPerId",
+                }
+            )
             {
                 Assert.True(result.GetProperty(figure).GetDouble() > 0, figure);
             }
@@ -31,10 +45,16 @@ public sealed class BenchTests
 
         var members = told.GetProperty("members").EnumerateArray().ToList();
         Assert.Equal([1, 2, 3], members.Select(member => member.GetProperty("id").GetInt32()));
-        Assert.All(members, member => Assert.True(member.GetProperty("flushes").GetDouble() > 0 && member.GetProperty("flushedBytes").GetDouble() > 0));
+        Assert.All(members, member =>
+            Assert.True(
+                member.GetProperty("flushes").GetDouble() > 0 && member.GetProperty("flushedBytes").GetDouble() > 0
+            )
+        );
         Assert.All(members, member => Assert.NotEqual("tmpfs", member.GetProperty("fileSystem").GetString()));
         Assert.Empty(told.GetProperty("faults").EnumerateArray());
-        Assert.True(told.GetProperty("checkedIds").GetInt64() >= results.Sum(result => result.GetProperty("ids").GetDouble()));
+        Assert.True(
+            told.GetProperty("checkedIds").GetInt64() >= results.Sum(result => result.GetProperty("ids").GetDouble())
+        );
         Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(folder.Path, "data")));
     }
 
@@ -49,7 +69,14 @@ public sealed class BenchTests
         Assert.StartsWith("No id was lost or doubled: ", printed[^1], StringComparison.Ordinal);
         Assert.Equal(["name  last  step"], await cluster.PrintedAsync("seq", "ls"));
 
-        (await cluster.OrdoAsync([.. Short, "6", "--server", $"{cluster.Member(1).Address},{cluster.Member(1).Address}"])).SaysOnly(1, "named twice");
+        (
+            await cluster.OrdoAsync([
+                .. Short,
+                "6",
+                "--server",
+                $"{cluster.Member(1).Address},{cluster.Member(1).Address}",
+            ])
+        ).SaysOnly(1, "named twice");
     }
 
     [Fact]
@@ -69,7 +96,10 @@ public sealed class BenchTests
     public async Task It_measures_a_member_inside_its_process_and_leaves_nothing()
     {
         var told = await BenchmarkAsync("embedded", "--seconds", "0.5", "--warm-up", "0.1", "--callers", "1,8");
-        Assert.Equal([(1, "leader"), (8, "all")], told.GetProperty("results").GetProperty("embedded").EnumerateArray().Select(Run));
+        Assert.Equal(
+            [(1, "leader"), (8, "all")],
+            told.GetProperty("results").GetProperty("embedded").EnumerateArray().Select(Run)
+        );
         Assert.True(told.GetProperty("checkedIds").GetInt64() > 0);
     }
 
@@ -77,10 +107,23 @@ public sealed class BenchTests
     public async Task Beside_etcd_it_tells_the_ratio()
     {
         Prerequisite.RequirePrograms("etcd");
-        var told = await BenchmarkAsync("etcd", "--seconds", "1", "--warm-up", "0.1", "--callers", "4", "--rounds", "2");
+        var told = await BenchmarkAsync(
+            "etcd",
+            "--seconds",
+            "1",
+            "--warm-up",
+            "0.1",
+            "--callers",
+            "4",
+            "--rounds",
+            "2"
+        );
         foreach (var load in new[] { "ordo", "etcd" })
         {
-            Assert.Equal((4, "all"), Run(Assert.Single(told.GetProperty("results").GetProperty(load).EnumerateArray())));
+            Assert.Equal(
+                (4, "all"),
+                Run(Assert.Single(told.GetProperty("results").GetProperty(load).EnumerateArray()))
+            );
         }
 
         Assert.True(Assert.Single(told.GetProperty("ratios").EnumerateArray()).GetDouble() > 0);
@@ -103,8 +146,10 @@ public sealed class BenchTests
         string[] arguments = [.. verb, "--seconds", "60", "--callers", "4", "--data", "."];
         await using var bench = RunningProgram.StartGroup(folder.Path, program, arguments);
         IReadOnlyList<int> processes = [];
-        await Until.TrueAsync("each member has a log", () => (processes = Signals.DescendantsOf(bench.Id)).Count == expected
-            && Directory.GetFiles(folder.Path, "wal-*", SearchOption.AllDirectories).Length >= 3);
+        await Until.TrueAsync("each member has a log", () =>
+            (processes = Signals.DescendantsOf(bench.Id)).Count == expected
+            && Directory.GetFiles(folder.Path, "wal-*", SearchOption.AllDirectories).Length >= 3
+        );
         Assert.Equal(1, await bench.InterruptGroupAsync());
         Assert.Contains("Stopped before the end", Assert.Single(bench.Errors), StringComparison.Ordinal);
         Assert.Empty(bench.Output);
@@ -116,7 +161,17 @@ public sealed class BenchTests
     public async Task A_stop_in_the_middle_takes_its_sequences_out_of_a_cluster_that_goes_on()
     {
         await using var cluster = await UpCluster.StartAsync(1);
-        await using var bench = RunningProgram.Ordo(cluster.Folder, "bench", "next", "--seconds", "60", "--callers", "4", "--server", cluster.Member(1).Address);
+        await using var bench = RunningProgram.Ordo(
+            cluster.Folder,
+            "bench",
+            "next",
+            "--seconds",
+            "60",
+            "--callers",
+            "4",
+            "--server",
+            cluster.Member(1).Address
+        );
         await Until.TrueAsync("it takes ids", async () => (await cluster.PrintedAsync("seq", "ls")).Count > 1);
         Assert.Equal(1, await bench.StopAsync());
         Assert.Contains("Stopped before the end", Assert.Single(bench.Errors), StringComparison.Ordinal);
@@ -128,7 +183,11 @@ public sealed class BenchTests
     {
         var wrong = new Dictionary<string, string> { ["ORDO_ELECTION__TIMEOUTMINMS"] = "1" };
         using var folder = new TemporaryFolder();
-        (await RunningProgram.RunAsync(folder.Path, Repository.Ordo, ["bench", "next", "--data", "."], wrong)).SaysOnly(1, "ended at its start: exit code 2: ", "election:timeoutMinMs");
+        (await RunningProgram.RunAsync(folder.Path, Repository.Ordo, ["bench", "next", "--data", "."], wrong)).SaysOnly(
+            1,
+            "ended at its start: exit code 2: ",
+            "election:timeoutMinMs"
+        );
         Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
     }
 
@@ -138,7 +197,10 @@ public sealed class BenchTests
         Prerequisite.Require(Directory.Exists("/dev/shm"), "the directory /dev/shm");
         var data = $"/dev/shm/ordo-e2e-{Guid.NewGuid():N}";
         await using var cluster = await UpCluster.StartAsync(1, "--data", data);
-        (await cluster.OrdoAsync("bench", "next", "--server", cluster.Member(1).Address)).SaysOnly(1, $"The data of {cluster.Member(1).Address} is in memory (tmpfs)");
+        (await cluster.OrdoAsync("bench", "next", "--server", cluster.Member(1).Address)).SaysOnly(
+            1,
+            $"The data of {cluster.Member(1).Address} is in memory (tmpfs)"
+        );
         Directory.Delete(data, recursive: true);
     }
 
@@ -146,7 +208,9 @@ public sealed class BenchTests
     public async Task Memory_is_no_disk()
     {
         Prerequisite.Require(Directory.Exists("/dev/shm"), "the directory /dev/shm");
-        (await RunningProgram.RunOrdoAsync(Path.GetTempPath(), "bench", "next", "--data", "/dev/shm/not-there")).SaysOnly(1, "'/dev/shm/not-there' is in memory (tmpfs)", "--data");
+        (
+            await RunningProgram.RunOrdoAsync(Path.GetTempPath(), "bench", "next", "--data", "/dev/shm/not-there")
+        ).SaysOnly(1, "'/dev/shm/not-there' is in memory (tmpfs)", "--data");
         Assert.False(Directory.Exists("/dev/shm/not-there"));
     }
 
@@ -154,12 +218,21 @@ public sealed class BenchTests
     public async Task Without_etcd_one_line_names_its_package()
     {
         var nowhere = new Dictionary<string, string> { ["PATH"] = "/nowhere" };
-        (await RunningProgram.RunAsync(Path.GetTempPath(), Benchmarks, ["etcd"], nowhere)).SaysOnly(1, "package etcd-server");
+        (await RunningProgram.RunAsync(Path.GetTempPath(), Benchmarks, ["etcd"], nowhere)).SaysOnly(
+            1,
+            "package etcd-server"
+        );
     }
 
     [Theory]
     [InlineData("verb is missing", "bench")]
-    [InlineData("--callers must be numbers from 1 to 65536, such as 1,64,256, not '1,x'", "bench", "next", "--callers", "1,x")]
+    [InlineData(
+        "--callers must be numbers from 1 to 65536, such as 1,64,256, not '1,x'",
+        "bench",
+        "next",
+        "--callers",
+        "1,x"
+    )]
     [InlineData("--callers must be", "bench", "next", "--callers", "0")]
     [InlineData("--seconds must be 0.1 to 600 seconds, not 'x'", "bench", "next", "--seconds", "x")]
     [InlineData("leave them out", "bench", "next", "--members", "3", "--server", "7410")]
@@ -172,7 +245,9 @@ public sealed class BenchTests
     public async Task A_cluster_that_does_not_answer_is_one_line()
     {
         var port = FreePorts.Tcp();
-        (await RunningProgram.RunOrdoAsync(Path.GetTempPath(), "bench", "next", "--server", $"127.0.0.1:{port}")).SaysOnly(1, $"127.0.0.1:{port}");
+        (
+            await RunningProgram.RunOrdoAsync(Path.GetTempPath(), "bench", "next", "--server", $"127.0.0.1:{port}")
+        ).SaysOnly(1, $"127.0.0.1:{port}");
     }
 
     /// <summary>What one of the founders' benchmarks tells, which leaves nothing behind.</summary>
@@ -186,5 +261,6 @@ public sealed class BenchTests
 
     private static JsonElement Read(string line) => JsonDocument.Parse(line).RootElement;
 
-    private static (int Callers, string? At) Run(JsonElement result) => (result.GetProperty("callers").GetInt32(), result.GetProperty("at").GetString());
+    private static (int Callers, string? At) Run(JsonElement result) =>
+        (result.GetProperty("callers").GetInt32(), result.GetProperty("at").GetString());
 }

@@ -1,10 +1,12 @@
-
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary><c>ordo completion</c>: a shell that took the script completes what is typed.</summary>
 public sealed class CompletionTests
 {
-    /// <summary>What bash itself does when the tabulator is pressed at the end of the line; words stand there as they were typed.</summary>
+    /// <summary>
+    /// What bash itself does when the tabulator is pressed at the end of the line; words stand there as they were
+    /// typed.
+    /// </summary>
     private const string Press = """
         source <("$ORDO" completion bash)
         [[ $(complete -p ordo) == *'-F _ordo ordo' ]] || exit 3
@@ -34,7 +36,22 @@ public sealed class CompletionTests
     {
         // The systems bring more of them.
         var offered = Assert.Single(await Pressed("ordo ")).Split(' ');
-        Assert.Superset(new HashSet<string>(["bench", "client", "cluster", "completion", "demo", "next", "seq", "serve", "topic", "up", "wal"]), offered.ToHashSet());
+        Assert.Superset(
+            new HashSet<string>([
+                "bench",
+                "client",
+                "cluster",
+                "completion",
+                "demo",
+                "next",
+                "seq",
+                "serve",
+                "topic",
+                "up",
+                "wal",
+            ]),
+            offered.ToHashSet()
+        );
     }
 
     [Theory]
@@ -45,7 +62,12 @@ public sealed class CompletionTests
     {
         using var folder = new TemporaryFolder();
         File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.Ordo);
-        var pressed = await RunningProgram.RunAsync(folder.Path, "/bin/bash", ["-c", Press], EnvironmentOf(line, folder.Path));
+        var pressed = await RunningProgram.RunAsync(
+            folder.Path,
+            "/bin/bash",
+            ["-c", Press],
+            EnvironmentOf(line, folder.Path)
+        );
         Assert.Equal([expected], pressed.Succeeded());
     }
 
@@ -58,8 +80,17 @@ public sealed class CompletionTests
         Prerequisite.RequirePrograms(shell);
         using var folder = new TemporaryFolder();
         File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.Ordo);
-        await File.WriteAllTextAsync(Path.Combine(folder.Path, ".zshrc"), $"source <(./ordo completion {shell})\nPS1='> '\n", TestContext.Current.CancellationToken);
-        await using var terminal = RunningProgram.Start(folder.Path, "/usr/bin/script", ["-qec", start, "/dev/null"], EnvironmentOf("", folder.Path));
+        await File.WriteAllTextAsync(
+            Path.Combine(folder.Path, ".zshrc"),
+            $"source <(./ordo completion {shell})\nPS1='> '\n",
+            TestContext.Current.CancellationToken
+        );
+        await using var terminal = RunningProgram.Start(
+            folder.Path,
+            "/usr/bin/script",
+            ["-qec", start, "/dev/null"],
+            EnvironmentOf("", folder.Path)
+        );
         await terminal.TypeAsync("./ordo clu\tstat\t--he\t\nexit\n"); // Three words, each begun and completed.
         var shown = string.Join('\n', (await terminal.FinishedAsync()).Output);
         Assert.Contains("ordo cluster status [options]", shown, StringComparison.Ordinal); // The help of what was typed.
@@ -70,7 +101,9 @@ public sealed class CompletionTests
     {
         var script = (await RunningProgram.RunOrdoAsync(Path.GetTempPath(), "completion", "pwsh")).Succeeded();
         Assert.Contains("    $position -= $command.Extent.StartOffset", script);
-        Assert.Contains(script, line => line.StartsWith("Register-ArgumentCompleter -Native -CommandName ordo", StringComparison.Ordinal));
+        Assert.Contains(script, line =>
+            line.StartsWith("Register-ArgumentCompleter -Native -CommandName ordo", StringComparison.Ordinal)
+        );
     }
 
     [Theory]
@@ -82,9 +115,20 @@ public sealed class CompletionTests
     /// <summary>What bash offers where <c>ordo</c> is a function.</summary>
     private static async Task<IReadOnlyList<string>> Pressed(string line)
     {
-        var pressed = await RunningProgram.RunAsync(Path.GetTempPath(), "/bin/bash", ["-c", $"ordo() {{ \"$ORDO\" \"$@\"; }}\n{Press}"], EnvironmentOf(line, Path.GetTempPath()));
+        var pressed = await RunningProgram.RunAsync(
+            Path.GetTempPath(),
+            "/bin/bash",
+            ["-c", $"ordo() {{ \"$ORDO\" \"$@\"; }}\n{Press}"],
+            EnvironmentOf(line, Path.GetTempPath())
+        );
         return pressed.Succeeded();
     }
 
-    private static Dictionary<string, string> EnvironmentOf(string line, string home) => new() { ["ORDO"] = Repository.Ordo, ["LINE"] = line, ["HOME"] = home };
+    private static Dictionary<string, string> EnvironmentOf(string line, string home) =>
+        new()
+        {
+            ["ORDO"] = Repository.Ordo,
+            ["LINE"] = line,
+            ["HOME"] = home,
+        };
 }

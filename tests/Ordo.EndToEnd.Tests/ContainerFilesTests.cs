@@ -6,7 +6,10 @@ using YamlDotNet.Serialization;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>No container runs in these tests. What <c>deploy/Dockerfile</c> and <c>deploy/kubernetes.yaml</c> say is told to the program, and asked of it.</summary>
+/// <summary>
+/// No container runs in these tests. What <c>deploy/Dockerfile</c> and <c>deploy/kubernetes.yaml</c> say is told to the
+/// program, and asked of it.
+/// </summary>
 public sealed class ContainerFilesTests
 {
     private const string Config = "/etc/ordo/ordo.json";
@@ -28,12 +31,19 @@ public sealed class ContainerFilesTests
             var told = await EffectiveAsync(folder, pod);
             Assert.Equal(($"{pod}", "environment"), told["member"]);
             Assert.Equal(("true", "environment"), told["bootstrap"]);
-            Assert.Contains(Container["volumeMounts"]!.AsArray(), mount => (string)mount!["mountPath"]! == told["data"].Value);
+            Assert.Contains(Container["volumeMounts"]!.AsArray(), mount =>
+                (string)mount!["mountPath"]! == told["data"].Value
+            );
             var at = $"cluster:members:{pod - first}";
             Assert.Equal($"ordo-{pod}.{Pods["serviceName"]}", told[$"{at}:address"].Value);
             string[] ports = [told[$"{at}:apiPort"].Value, told[$"{at}:peerPort"].Value];
             Assert.Equal(ports, Container["ports"]!.AsArray().Select(port => $"{port!["containerPort"]}"));
-            Assert.Equal(ports, Objects[$"Service/{Pods["serviceName"]}"]["spec"]!["ports"]!.AsArray().Select(port => $"{port!["port"]}"));
+            Assert.Equal(
+                ports,
+                Objects[$"Service/{Pods["serviceName"]}"]["spec"]!["ports"]!
+                    .AsArray()
+                    .Select(port => $"{port!["port"]}")
+            );
             Assert.Equal(ports[0], $"{Objects["Service/ordo"]["spec"]!["ports"]![0]!["port"]}");
         }
     }
@@ -49,18 +59,39 @@ public sealed class ContainerFilesTests
         }
     }
 
-    /// <summary>What the image's command would run with in a pod, by the program itself: each value and where it comes from.</summary>
-    private static async Task<Dictionary<string, (string Value, string Origin)>> EffectiveAsync(TemporaryFolder folder, int pod)
+    /// <summary>
+    /// What the image's command would run with in a pod, by the program itself: each value and where it comes from.
+    /// </summary>
+    private static async Task<Dictionary<string, (string Value, string Origin)>> EffectiveAsync(
+        TemporaryFolder folder,
+        int pod
+    )
     {
-        var variables = Container["env"]!.AsArray().ToDictionary(variable => (string)variable!["name"]!, variable => (string?)variable!["value"] ?? $"{pod}");
+        var variables = Container["env"]!
+            .AsArray()
+            .ToDictionary(variable => (string)variable!["name"]!, variable => (string?)variable!["value"] ?? $"{pod}");
         var words = InstructionOf("CMD").Select(word => word == Config ? folder["ordo.json"] : word);
-        var printed = (await RunningProgram.RunAsync(folder.Path, Repository.Ordo, [.. words, "--print-config", "--json"], variables)).Succeeded();
-        return JsonNode.Parse(Assert.Single(printed))!.AsArray().ToDictionary(value => (string)value!["key"]!, value => ((string)value!["value"]!, (string)value["origin"]!));
+        var printed = (
+            await RunningProgram.RunAsync(
+                folder.Path,
+                Repository.Ordo,
+                [.. words, "--print-config", "--json"],
+                variables
+            )
+        ).Succeeded();
+        return JsonNode
+            .Parse(Assert.Single(printed))!
+            .AsArray()
+            .ToDictionary(
+                value => (string)value!["key"]!,
+                value => ((string)value!["value"]!, (string)value["origin"]!)
+            );
     }
 
     private static string[] InstructionOf(string name)
     {
-        var line = File.ReadLines(Path.Combine(Repository.Root, "deploy", "Dockerfile")).Single(line => line.StartsWith($"{name} ", StringComparison.Ordinal));
+        var line = File.ReadLines(Path.Combine(Repository.Root, "deploy", "Dockerfile"))
+            .Single(line => line.StartsWith($"{name} ", StringComparison.Ordinal));
         return JsonSerializer.Deserialize<string[]>(line[name.Length..])!;
     }
 
@@ -68,7 +99,8 @@ public sealed class ContainerFilesTests
     {
         var reader = new DeserializerBuilder().WithAttemptingUnquotedStringTypeDeserialization().Build();
         var writer = new SerializerBuilder().JsonCompatible().Build();
-        return File.ReadAllText(Path.Combine(Repository.Root, "deploy", "kubernetes.yaml")).Split("\n---\n")
+        return File.ReadAllText(Path.Combine(Repository.Root, "deploy", "kubernetes.yaml"))
+            .Split("\n---\n")
             .Select(text => JsonNode.Parse(writer.Serialize(reader.Deserialize(text)))!)
             .ToDictionary(item => $"{item["kind"]}/{item["metadata"]!["name"]}");
     }

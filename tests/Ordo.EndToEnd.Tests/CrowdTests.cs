@@ -14,11 +14,23 @@ public sealed class CrowdTests
         var port = MemberPorts.Base(3);
         await using var up = RunningProgram.Shell(folder.Path, $"ulimit -n 1024; exec ./ordo up --base-port {port}");
         await up.LineAsync(line => line.StartsWith("ready: ", StringComparison.Ordinal));
-        Assert.Contains("may have 1024 files open", Assert.Single(up.Errors, line => line.Contains(" warn: ", StringComparison.Ordinal)), StringComparison.Ordinal);
+        Assert.Contains(
+            "may have 1024 files open",
+            Assert.Single(up.Errors, line => line.Contains(" warn: ", StringComparison.Ordinal)),
+            StringComparison.Ordinal
+        );
 
         var clients = await Task.WhenAll(Enumerable.Range(0, 1500).Select(_ => StayAsync(port + 10)));
         await up.ErrorAsync(line => line.Contains("The API port has its 182 connections", StringComparison.Ordinal));
-        var ids = await RunningProgram.RunOrdoAsync(folder.Path, "next", "invoices", "--count", "2", "--server", $"127.0.0.1:{port + 10},{port + 20}");
+        var ids = await RunningProgram.RunOrdoAsync(
+            folder.Path,
+            "next",
+            "invoices",
+            "--count",
+            "2",
+            "--server",
+            $"127.0.0.1:{port + 10},{port + 20}"
+        );
         Assert.Equal(["1", "2"], ids.Succeeded());
         Assert.Equal(182, clients.Count(client => !client.Poll(0, SelectMode.SelectRead) || client.Available > 0));
         Array.ForEach(clients, client => client.Dispose());
@@ -33,7 +45,8 @@ public sealed class CrowdTests
         {
             using var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
             await client.ConnectAsync("127.0.0.1", cluster.Member(1).Port, TestContext.Current.CancellationToken);
-            var request = $"{(turn % 2 == 0 ? "PUT /v1/sequences/a" : "POST /v1/sequences/a/next")} HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 20\r\nExpect: 100-continue\r\n\r\n";
+            var request =
+                $"{(turn % 2 == 0 ? "PUT /v1/sequences/a" : "POST /v1/sequences/a/next")} HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 20\r\nExpect: 100-continue\r\n\r\n";
             await client.SendAsync(Encoding.ASCII.GetBytes(request), TestContext.Current.CancellationToken);
             Assert.NotEqual(0, await client.ReceiveAsync(new byte[100], TestContext.Current.CancellationToken)); // The body is asked for: the member waits for it now.
             client.LingerState = new LingerOption(enable: turn % 4 < 2, seconds: 0); // Half of them with a reset.
@@ -50,7 +63,10 @@ public sealed class CrowdTests
         try
         {
             await client.ConnectAsync("127.0.0.1", port, TestContext.Current.CancellationToken);
-            await client.SendAsync("GET /health/live HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray(), TestContext.Current.CancellationToken);
+            await client.SendAsync(
+                "GET /health/live HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray(),
+                TestContext.Current.CancellationToken
+            );
         }
         catch (SocketException)
         {

@@ -16,13 +16,20 @@ public sealed class DemoTests
         Assert.Matches(@"s  member \d, the leader, was killed \(SIGKILL\)$", story[1]);
         Assert.Matches(@"s  next id after \d+ ms; longest wait of a caller \d+ ms; member \d leads$", story[2]);
         Assert.Matches(@"s  member \d was started again and is ready after \d+ ms$", story[3]);
-        Assert.Matches(@"^\d+ ids given, none lost, none doubled; gaps of \d+ ms, longest wait of a caller \d+ ms$", story[4]);
+        Assert.Matches(
+            @"^\d+ ids given, none lost, none doubled; gaps of \d+ ms, longest wait of a caller \d+ ms$",
+            story[4]
+        );
     }
 
     [Fact]
     public async Task It_tells_programs_what_came_of_it()
     {
-        var told = JsonDocument.Parse(Assert.Single((await RunningProgram.RunOrdoAsync(Path.GetTempPath(), [.. Short, "--json"])).Succeeded())).RootElement;
+        var told = JsonDocument
+            .Parse(
+                Assert.Single((await RunningProgram.RunOrdoAsync(Path.GetTempPath(), [.. Short, "--json"])).Succeeded())
+            )
+            .RootElement;
         var kill = Assert.Single(told.GetProperty("kills").EnumerateArray());
         Assert.NotEqual(kill.GetProperty("member").GetInt32(), kill.GetProperty("leader").GetInt32());
         Assert.True(kill.GetProperty("longestWaitMs").GetDouble() > 0);
@@ -48,7 +55,12 @@ public sealed class DemoTests
     {
         Prerequisite.RequirePrograms("script");
         var typed = $"stty cols 80 rows 24; exec {Repository.Ordo} {string.Join(' ', Short)}";
-        var drawn = string.Join('\n', (await RunningProgram.RunAsync(Path.GetTempPath(), "/usr/bin/script", ["-qec", typed, "/dev/null"])).Succeeded());
+        var drawn = string.Join(
+            '\n',
+            (
+                await RunningProgram.RunAsync(Path.GetTempPath(), "/usr/bin/script", ["-qec", typed, "/dev/null"])
+            ).Succeeded()
+        );
         Assert.Contains("│ member │", drawn, StringComparison.Ordinal);
         Assert.Contains("killed", drawn, StringComparison.Ordinal);
         Assert.Contains("none lost, none doubled", drawn, StringComparison.Ordinal);

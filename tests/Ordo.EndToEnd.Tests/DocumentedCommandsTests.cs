@@ -3,7 +3,9 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>What the pages tell a reader to type does what they say, typed in a shell in the order of the page.</summary>
+/// <summary>
+/// What the pages tell a reader to type does what they say, typed in a shell in the order of the page.
+/// </summary>
 public sealed partial class DocumentedCommandsTests
 {
     private const string Up = "./ordo up";
@@ -13,12 +15,14 @@ public sealed partial class DocumentedCommandsTests
 
     /// <summary>The pages with commands that a reader types one after the other, from a new cluster on.</summary>
     public static TheoryData<string> Pages =>
-    [
-        "README.md",
-        "CONTRIBUTING.md",
-        "docs/NUMBERS.md",
-        .. Directory.GetFiles(Path.Combine(Repository.Root, "docs", "moving"), "*.md").Select(page => Path.GetRelativePath(Repository.Root, page)),
-    ];
+        [
+            "README.md",
+            "CONTRIBUTING.md",
+            "docs/NUMBERS.md",
+            .. Directory
+                .GetFiles(Path.Combine(Repository.Root, "docs", "moving"), "*.md")
+                .Select(page => Path.GetRelativePath(Repository.Root, page)),
+        ];
 
     [Theory]
     [MemberData(nameof(Pages))]
@@ -28,7 +32,9 @@ public sealed partial class DocumentedCommandsTests
         File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.Ordo);
         await using var reader = new Reader(folder.Path, MemberPorts.Base(3));
         var blocks = BlocksOf(page).ToList();
-        if (!blocks.SelectMany(block => block.Commands).Any(command => command.StartsWith(Up, StringComparison.Ordinal)))
+        if (
+            !blocks.SelectMany(block => block.Commands).Any(command => command.StartsWith(Up, StringComparison.Ordinal))
+        )
         {
             await reader.TypeAsync(Up, shown: ""); // Pages that go further take it for granted that a cluster runs.
         }
@@ -64,33 +70,59 @@ public sealed partial class DocumentedCommandsTests
     {
         var commands = BlocksOf("docs/BENCHMARKS.md").SelectMany(block => block.Commands);
         var command = Assert.Single(commands, command => command.StartsWith($"{verb} ", StringComparison.Ordinal));
-        var needsPeers = verb.EndsWith("etcd", StringComparison.Ordinal) || verb.EndsWith("topics", StringComparison.Ordinal);
+        var needsPeers =
+            verb.EndsWith("etcd", StringComparison.Ordinal) || verb.EndsWith("topics", StringComparison.Ordinal);
         if (needsPeers)
         {
             Prerequisite.RequirePrograms("etcd", "redis-server");
         }
 
-        var built = command.Replace(Benchmarks, Repository.Built("Ordo.Benchmarks", "Ordo.Benchmarks"), StringComparison.Ordinal);
-        var seconds = verb.EndsWith("readers", StringComparison.Ordinal) ? "--seconds 1" : "--seconds 1 --warm-up 0.1 --rounds 1";
-        var shortened = Ids().Replace(Callers().Replace(Seconds().Replace(built, seconds), "--callers 8"), "--ids 2000");
+        var built = command.Replace(
+            Benchmarks,
+            Repository.Built("Ordo.Benchmarks", "Ordo.Benchmarks"),
+            StringComparison.Ordinal
+        );
+        var seconds = verb.EndsWith("readers", StringComparison.Ordinal)
+            ? "--seconds 1"
+            : "--seconds 1 --warm-up 0.1 --rounds 1";
+        var shortened = Ids()
+            .Replace(Callers().Replace(Seconds().Replace(built, seconds), "--callers 8"), "--ids 2000");
         using var folder = new TemporaryFolder();
         File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.Ordo);
-        var printed = (await RunningProgram.RunAsync(folder.Path, "/bin/sh", ["-c", $"{shortened} --data ."])).Succeeded();
+        var printed = (
+            await RunningProgram.RunAsync(folder.Path, "/bin/sh", ["-c", $"{shortened} --data ."])
+        ).Succeeded();
         Assert.Contains(printed, line => line.Contains("lost or doubled", StringComparison.Ordinal));
     }
 
     [Fact]
     public async Task Every_script_that_the_pages_name_is_there_and_knows_its_words()
     {
-        var help = string.Join('\n', (await RunningProgram.RunAsync(Repository.Root, "/bin/bash", ["test", "--help"])).Succeeded());
+        var help = string.Join(
+            '\n',
+            (await RunningProgram.RunAsync(Repository.Root, "/bin/bash", ["test", "--help"])).Succeeded()
+        );
         var projects = Directory.GetDirectories(Path.Combine(Repository.Root, "tests"));
-        foreach (var command in new[] { "README.md", "CONTRIBUTING.md" }.SelectMany(BlocksOf).SelectMany(block => block.Commands))
+        foreach (
+            var command in new[] { "README.md", "CONTRIBUTING.md" }
+                .SelectMany(BlocksOf)
+                .SelectMany(block => block.Commands)
+        )
         {
             // Variables may be set in front of a command.
             var words = command.Split(' ').SkipWhile(word => word.Contains('=', StringComparison.Ordinal)).ToList();
-            Assert.False(words is ["curl", "-X", "POST", ..], $"Some proxies refuse a POST without a length, but not with -d '': {command}");
-            Assert.True(words[0] is "dotnet" or "curl" or "source" || File.Exists(Path.Combine(Repository.Root, words[0])), $"There is no {words[0]}.");
-            if (words is ["./test", var word, ..] && !projects.Any(project => project.Contains(word, StringComparison.OrdinalIgnoreCase)))
+            Assert.False(
+                words is ["curl", "-X", "POST", ..],
+                $"Some proxies refuse a POST without a length, but not with -d '': {command}"
+            );
+            Assert.True(
+                words[0] is "dotnet" or "curl" or "source" || File.Exists(Path.Combine(Repository.Root, words[0])),
+                $"There is no {words[0]}."
+            );
+            if (
+                words is ["./test", var word, ..]
+                && !projects.Any(project => project.Contains(word, StringComparison.OrdinalIgnoreCase))
+            )
             {
                 Assert.Contains(word, help, StringComparison.Ordinal);
             }
@@ -99,11 +131,17 @@ public sealed partial class DocumentedCommandsTests
 
     private static bool IsTyped(string command) => command.Split(' ')[0] is "./ordo" or "curl" or "printf";
 
-    /// <summary>The blocks marked <c>sh</c>, each with the block right behind it that shows what is printed, if there is one.</summary>
+    /// <summary>
+    /// The blocks marked <c>sh</c>, each with the block right behind it that shows what is printed, if there is one.
+    /// </summary>
     private static IEnumerable<(IReadOnlyList<string> Commands, string Shown)> BlocksOf(string page) =>
-        from Match block in Block().Matches(File.ReadAllText(Path.Combine(Repository.Root, page)).ReplaceLineEndings("\n"))
+        from Match block in Block()
+            .Matches(File.ReadAllText(Path.Combine(Repository.Root, page)).ReplaceLineEndings("\n"))
         let lines = block.Groups["commands"].Value.Split('\n').Select(line => Comment().Replace(line, "").Trim())
-        select ((IReadOnlyList<string>)[.. lines.Where(line => line.Length > 0)], block.Groups["shown"].Value.TrimEnd('\n'));
+        select (
+            (IReadOnlyList<string>)[.. lines.Where(line => line.Length > 0)],
+            block.Groups["shown"].Value.TrimEnd('\n')
+        );
 
     /// <summary>Without what differs from day to day.</summary>
     private static string Masked(string text) => TimeStamp().Replace(text, "TIME");
@@ -111,7 +149,8 @@ public sealed partial class DocumentedCommandsTests
     [GeneratedRegex(
         @"^```sh\n(?<commands>.*?)^```\n(\n```\n(?<shown>.*?)^```$)?",
         RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
-        Patterns.LimitMs)]
+        Patterns.LimitMs
+    )]
     private static partial Regex Block();
 
     [GeneratedRegex(@"(^|\s)#.*$", RegexOptions.ExplicitCapture, Patterns.LimitMs)]
@@ -133,21 +172,30 @@ public sealed partial class DocumentedCommandsTests
     private static partial Regex Ids();
 
     /// <summary>A prompt behind which nothing stands yet but what was printed next.</summary>
-    [GeneratedRegex(@"Type 'get' to trigger get_id\(\) or 'quit' to exit: (?=Type|Received|$)", RegexOptions.None, Patterns.LimitMs)]
+    [GeneratedRegex(
+        @"Type 'get' to trigger get_id\(\) or 'quit' to exit: (?=Type|Received|$)",
+        RegexOptions.None,
+        Patterns.LimitMs
+    )]
     private static partial Regex PromptToAnswer();
 
-    /// <summary>Somebody who follows a page: the cluster runs in one terminal, everything else is typed in another one.</summary>
+    /// <summary>
+    /// Somebody who follows a page: the cluster runs in one terminal, everything else is typed in another one.
+    /// </summary>
     private sealed class Reader(string folder, int basePort) : IAsyncDisposable
     {
         private RunningProgram? _up;
 
-        private Dictionary<string, string> Environment => new()
-        {
-            ["ORDO_SERVER"] = $"127.0.0.1:{basePort + 10},{basePort + 20},{basePort + 30}",
-            ["HOME"] = folder, // Some commands write there.
-        };
+        private Dictionary<string, string> Environment =>
+            new()
+            {
+                ["ORDO_SERVER"] = $"127.0.0.1:{basePort + 10},{basePort + 20},{basePort + 30}",
+                ["HOME"] = folder, // Some commands write there.
+            };
 
-        /// <summary>Types a command and gives what it prints; <c>up</c> prints nothing that a page could show, and stays.</summary>
+        /// <summary>
+        /// Types a command and gives what it prints; <c>up</c> prints nothing that a page could show, and stays.
+        /// </summary>
         public async Task<IReadOnlyList<string>> TypeAsync(string command, string shown)
         {
             if (command.StartsWith(Up, StringComparison.Ordinal))
@@ -163,8 +211,12 @@ public sealed partial class DocumentedCommandsTests
                 return await TypeAndStopAsync(command);
             }
 
-            var here = DefaultPort().Replace(command, match => $"localhost:{basePort + int.Parse(match.Groups["rest"].Value)}");
-            var typed = shown.Split('\n').Where(line => line.StartsWith(Prompt, StringComparison.Ordinal)).Select(line => line[Prompt.Length..]);
+            var here = DefaultPort()
+                .Replace(command, match => $"localhost:{basePort + int.Parse(match.Groups["rest"].Value)}");
+            var typed = shown
+                .Split('\n')
+                .Where(line => line.StartsWith(Prompt, StringComparison.Ordinal))
+                .Select(line => line[Prompt.Length..]);
             var input = string.Concat(typed.Select(word => word + '\n'));
             var done = await RunningProgram.RunAsync(folder, "/bin/sh", ["-c", here], Environment, input);
             return [.. AsInTerminal(string.Join('\n', done.Succeeded()), typed).Split('\n')];

@@ -18,7 +18,10 @@ public sealed class FirstMinuteTests
         Assert.Equal("""{"name":"invoices","first":6,"last":6}""", answer.Text);
         foreach (var member in cluster.Members)
         {
-            Assert.Equal([$"{6 + member.Id}"], await cluster.PrintedAsync("next", "invoices", "--server", member.Address));
+            Assert.Equal(
+                [$"{6 + member.Id}"],
+                await cluster.PrintedAsync("next", "invoices", "--server", member.Address)
+            );
         }
     }
 
@@ -29,7 +32,10 @@ public sealed class FirstMinuteTests
         await using var cluster = await UpCluster.StartAsync();
 
         var quit = await cluster.TypeAsync("get\nwhat?\n\nget\nquit\nget\n", "client");
-        Assert.Equal($"{prompt}Received id: 1\n{prompt}{prompt}{prompt}Received id: 2\n{prompt}", string.Join('\n', quit.Succeeded()));
+        Assert.Equal(
+            $"{prompt}Received id: 1\n{prompt}{prompt}{prompt}Received id: 2\n{prompt}",
+            string.Join('\n', quit.Succeeded())
+        );
 
         var ended = await cluster.TypeAsync("get", "client", "--sequence", "tickets");
         Assert.Equal($"{prompt}Received id: 1\n{prompt}", string.Join('\n', ended.Succeeded()));
@@ -41,14 +47,32 @@ public sealed class FirstMinuteTests
         await using var cluster = await UpCluster.StartAsync();
 
         Assert.Equal(["1", "2"], await cluster.PrintedAsync("next", "orders", "--count", "2", "--key", "order-4711"));
-        string[] again = ["next", "orders", "--count", "2", "--key", "order-4711", "--server", cluster.Member(3).Address];
+        string[] again =
+        [
+            "next",
+            "orders",
+            "--count",
+            "2",
+            "--key",
+            "order-4711",
+            "--server",
+            cluster.Member(3).Address,
+        ];
         Assert.Equal(["1", "2"], await cluster.PrintedAsync(again));
         Assert.Equal(["3"], await cluster.PrintedAsync("next", "orders"));
-        (await cluster.OrdoAsync("next", "orders", "--count", "3", "--key", "order-4711")).SaysOnly(1, "key was used for another request");
+        (await cluster.OrdoAsync("next", "orders", "--count", "3", "--key", "order-4711")).SaysOnly(
+            1,
+            "key was used for another request"
+        );
 
         // Without a key of the user the call has one of its own, which gives the same id again too.
-        var told = JsonDocument.Parse(Assert.Single(await cluster.PrintedAsync("next", "orders", "--json"))).RootElement;
-        Assert.Equal(["4"], await cluster.PrintedAsync("next", "orders", "--key", told.GetProperty("key").GetString()!));
+        var told = JsonDocument
+            .Parse(Assert.Single(await cluster.PrintedAsync("next", "orders", "--json")))
+            .RootElement;
+        Assert.Equal(
+            ["4"],
+            await cluster.PrintedAsync("next", "orders", "--key", told.GetProperty("key").GetString()!)
+        );
     }
 
     [Fact]
@@ -72,6 +96,8 @@ public sealed class FirstMinuteTests
         var lines = await cluster.PrintedAsync("cluster", "status");
         Assert.StartsWith($"leader: member {leader}, term ", lines[0], StringComparison.Ordinal);
         Assert.Equal(5, lines.Count);
-        Assert.All(cluster.Members, member => Assert.Matches($"^{member.Id} .* {member.Address}$", lines[member.Id + 1]));
+        Assert.All(cluster.Members, member =>
+            Assert.Matches($"^{member.Id} .* {member.Address}$", lines[member.Id + 1])
+        );
     }
 }

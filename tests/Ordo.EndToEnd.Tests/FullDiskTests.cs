@@ -15,7 +15,9 @@ public sealed class FullDiskTests
     public async Task A_member_with_a_full_disk_refuses_the_others_go_on_and_it_comes_back_when_there_is_room()
     {
         SmallDisk? disk = null;
-        await using var cluster = await ServedCluster.StartAsync(3, SmallFiles, cluster => disk = cluster.MountDiskOf(1, mebibytes: 12));
+        await using var cluster = await ServedCluster.StartAsync(3, SmallFiles, cluster =>
+            disk = cluster.MountDiskOf(1, mebibytes: 12)
+        );
         var (ids, unknown) = await FillAsync(cluster);
 
         var refused = await cluster.Member(1).NextAsync(Sequence);
@@ -35,7 +37,9 @@ public sealed class FullDiskTests
 
         disk!.Resize(mebibytes: 40);
         Answer? answer = null;
-        await Until.TrueAsync("the member has room again", async () => (answer = await cluster.Member(1).NextAsync(Sequence)).Status == HttpStatusCode.OK);
+        await Until.TrueAsync("the member has room again", async () =>
+            (answer = await cluster.Member(1).NextAsync(Sequence)).Status == HttpStatusCode.OK
+        );
         Assert.Equal(ids + 3, answer!.First);
         await Until.TrueAsync("the member is ready", cluster.Member(1).IsReadyAsync);
     }
@@ -47,15 +51,33 @@ public sealed class FullDiskTests
         var port = MemberPorts.Base(1);
         using var disk = SmallDisk.MountAt(Path.Combine(folder.Path, "ordo-data"), 4);
         var up = await RunningProgram.RunOrdoAsync(folder.Path, "up", "--members", "1", "--base-port", $"{port}");
-        Assert.StartsWith("member 1 ended: No space left on the disk for 'wal-", up.Output[^1], StringComparison.Ordinal);
-        Assert.Contains($". Once that is mended, start it again with: {Repository.Ordo} serve --config ", up.Output[^1], StringComparison.Ordinal);
+        Assert.StartsWith(
+            "member 1 ended: No space left on the disk for 'wal-",
+            up.Output[^1],
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            $". Once that is mended, start it again with: {Repository.Ordo} serve --config ",
+            up.Output[^1],
+            StringComparison.Ordinal
+        );
         (up with { Output = [] }).SaysOnly(1, "data stays");
-        var serve = await RunningProgram.RunOrdoAsync(folder.Path, "serve", "--config", "ordo-data/ordo.json", "--member", "1");
+        var serve = await RunningProgram.RunOrdoAsync(
+            folder.Path,
+            "serve",
+            "--config",
+            "ordo-data/ordo.json",
+            "--member",
+            "1"
+        );
         Assert.Equal(1, serve.ExitCode);
         Assert.Contains("No space left on the disk", serve.Errors[^1], StringComparison.Ordinal);
     }
 
-    /// <summary>Asks member 1 with long keys until it refuses: the number of ids that were given, and the keys whose outcome it does not know.</summary>
+    /// <summary>
+    /// Asks member 1 with long keys until it refuses: the number of ids that were given, and the keys whose outcome it
+    /// does not know.
+    /// </summary>
     private static async Task<(long Ids, string[] Unknown)> FillAsync(ServedCluster cluster)
     {
         var ids = 0L;
@@ -64,11 +86,22 @@ public sealed class FullDiskTests
         {
             var keys = Enumerable.Range(1, 32).Select(i => $"{n}-{i}-".PadRight(200, 'k')).ToArray();
             var answers = await Task.WhenAll(keys.Select(key => cluster.Member(1).NextAsync(Sequence, key)));
-            Assert.All(answers, answer => Assert.True(
-                answer.Status is HttpStatusCode.OK or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout, answer.Text));
+            Assert.All(answers, answer =>
+                Assert.True(
+                    answer.Status
+                        is HttpStatusCode.OK
+                            or HttpStatusCode.ServiceUnavailable
+                            or HttpStatusCode.GatewayTimeout,
+                    answer.Text
+                )
+            );
             ids += answers.Count(answer => answer.Status == HttpStatusCode.OK);
             unknown.AddRange(keys.Where((_, i) => answers[i].Status == HttpStatusCode.GatewayTimeout));
-            if (Array.Exists(answers, answer => answer.Status != HttpStatusCode.OK && answer.Text.Contains("disk", StringComparison.Ordinal)))
+            if (
+                Array.Exists(answers, answer =>
+                    answer.Status != HttpStatusCode.OK && answer.Text.Contains("disk", StringComparison.Ordinal)
+                )
+            )
             {
                 return (ids, [.. unknown]);
             }

@@ -38,8 +38,13 @@ public sealed class LostLeaderTests
         Assert.Equal(1, (await cluster.Member(1).NextAsync("invoices")).First);
     }
 
-    /// <summary>Whether something is wrong; on a busy machine a member that starts late is out of reach for the others until then.</summary>
-    private static bool IsWarning(string line) => line.Contains(" warn: ", StringComparison.Ordinal) && !line.Contains(" is out of reach for ", StringComparison.Ordinal);
+    /// <summary>
+    /// Whether something is wrong; on a busy machine a member that starts late is out of reach for the others until
+    /// then.
+    /// </summary>
+    private static bool IsWarning(string line) =>
+        line.Contains(" warn: ", StringComparison.Ordinal)
+        && !line.Contains(" is out of reach for ", StringComparison.Ordinal);
 
     private static void WithLongElections(ServedCluster cluster)
     {

@@ -14,11 +14,17 @@ public sealed class MembersTests
         await using var cluster = await ServedCluster.StartAsync(3, prepare: cluster => Name(cluster, name));
         for (var id = 1; id <= members; id++)
         {
-            var numbers = Enumerable.Range(1, 3).Select(async number => (await cluster.Member(number).NextAsync("invoices")).First);
+            var numbers = Enumerable
+                .Range(1, 3)
+                .Select(async number => (await cluster.Member(number).NextAsync("invoices")).First);
             Assert.Equal(3, (await Task.WhenAll(numbers)).Distinct().Count());
             await cluster.KillAsync(id);
             Directory.Delete(cluster.DataOf(id), recursive: true);
-            Assert.StartsWith($"member {id} is awaited: start it with an empty directory", Assert.Single((await RunAsync(cluster, "replace", $"{id}")).Output), StringComparison.Ordinal);
+            Assert.StartsWith(
+                $"member {id} is awaited: start it with an empty directory",
+                Assert.Single((await RunAsync(cluster, "replace", $"{id}")).Output),
+                StringComparison.Ordinal
+            );
             cluster.StartMember(id);
             await cluster.VotesAsync(id);
         }
@@ -29,22 +35,43 @@ public sealed class MembersTests
     [Fact]
     public async Task A_new_member_joins_learns_votes_and_goes()
     {
-        await using var cluster = await ServedCluster.StartAsync(4, prepare: cluster => Reduce(cluster, to: 3), started: 3);
+        await using var cluster = await ServedCluster.StartAsync(
+            4,
+            prepare: cluster => Reduce(cluster, to: 3),
+            started: 3
+        );
         Assert.Equal(1, (await cluster.Member(1).NextAsync("invoices")).First);
         var address = $"127.0.0.1:{cluster.Member(4).PeerPort}";
         (await RunAsync(cluster, "add", address)).SaysOnly(1, $"No member answers at {address}");
 
         cluster.StartMember(4, bootstrap: false);
-        await Until.TrueAsync("member 4 has found the cluster", () => Refuses4Async(cluster, $"ordo cluster add {address}"));
-        Assert.StartsWith("member 4 is a learner", Assert.Single((await RunAsync(cluster, "add", address, "--learner")).Output), StringComparison.Ordinal);
+        await Until.TrueAsync("member 4 has found the cluster", () =>
+            Refuses4Async(cluster, $"ordo cluster add {address}")
+        );
+        Assert.StartsWith(
+            "member 4 is a learner",
+            Assert.Single((await RunAsync(cluster, "add", address, "--learner")).Output),
+            StringComparison.Ordinal
+        );
         await cluster.ReadyAsync(4);
         Assert.Equal(2, (await cluster.Member(4).NextAsync("invoices")).First);
         (await RunAsync(cluster, "add", address)).SaysOnly(1, "Member 4 belongs to the cluster already");
-        Assert.StartsWith("member 4 votes", Assert.Single((await RunAsync(cluster, "promote", "4")).Output), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "member 4 votes",
+            Assert.Single((await RunAsync(cluster, "promote", "4")).Output),
+            StringComparison.Ordinal
+        );
 
-        (await RunAsync(cluster, "replace", "4")).SaysOnly(1, "is there with its directory: there is nothing to replace");
+        (await RunAsync(cluster, "replace", "4")).SaysOnly(
+            1,
+            "is there with its directory: there is nothing to replace"
+        );
         (await RunAsync(cluster, "remove", "9")).SaysOnly(1, "There is no member 9; the cluster has 1, 2, 3, 4.");
-        Assert.StartsWith("member 4 was removed", Assert.Single((await RunAsync(cluster, "remove", "4")).Output), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "member 4 was removed",
+            Assert.Single((await RunAsync(cluster, "remove", "4")).Output),
+            StringComparison.Ordinal
+        );
         await Until.TrueAsync("member 4 knows", () => Refuses4Async(cluster, "was removed from the cluster"));
         Assert.Equal(3, (await cluster.Member(1).NextAsync("invoices")).First);
     }
@@ -59,7 +86,11 @@ public sealed class MembersTests
         var file = JsonNode.Parse(await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken))!;
         var entry = file["cluster"]!["members"]![2]!;
         (entry["apiPort"], entry["peerPort"]) = (moved, moved + 2);
-        await File.WriteAllTextAsync(Path.Combine(cluster.Folder, "ordo-all.json"), file.ToJsonString(), TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(
+            Path.Combine(cluster.Folder, "ordo-all.json"),
+            file.ToJsonString(),
+            TestContext.Current.CancellationToken
+        );
 
         cluster.StartMember(3, bootstrap: false);
         using var there = new MemberApi(3, $"127.0.0.1:{moved}");
@@ -76,21 +107,44 @@ public sealed class MembersTests
         (await RunningProgram.RunOrdoAsync(cluster.Folder, "certs", "dev", "--out", "certs")).Succeeded();
         var path = Path.Combine(cluster.Folder, "ordo.json");
         var file = JsonNode.Parse(await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken))!;
-        file["tls"] = new JsonObject { ["certificate"] = "certs/member.pem", ["key"] = "certs/member.key", ["authority"] = "certs/authority.pem" };
-        await File.WriteAllTextAsync(Path.Combine(cluster.Folder, "ordo-all.json"), file.ToJsonString(), TestContext.Current.CancellationToken);
-        var trusting = new Dictionary<string, string> { ["SSL_CERT_FILE"] = Path.Combine(cluster.Folder, "certs", "authority.pem") };
+        file["tls"] = new JsonObject
+        {
+            ["certificate"] = "certs/member.pem",
+            ["key"] = "certs/member.key",
+            ["authority"] = "certs/authority.pem",
+        };
+        await File.WriteAllTextAsync(
+            Path.Combine(cluster.Folder, "ordo-all.json"),
+            file.ToJsonString(),
+            TestContext.Current.CancellationToken
+        );
+        var trusting = new Dictionary<string, string>
+        {
+            ["SSL_CERT_FILE"] = Path.Combine(cluster.Folder, "certs", "authority.pem"),
+        };
         for (var id = 1; id <= 3; id++)
         {
             await cluster.KillAsync(id);
             cluster.StartMember(id, bootstrap: false);
-            await Until.TrueAsync($"member {id} listens", () => cluster.ErrorsOf(id).Any(line => line.Contains("listens at", StringComparison.Ordinal)));
-            var next = await RunningProgram.RunAsync(cluster.Folder, Repository.Ordo, ["next", "invoices", "--server", $"https://{cluster.Member(id).Address}"], trusting);
+            await Until.TrueAsync($"member {id} listens", () =>
+                cluster.ErrorsOf(id).Any(line => line.Contains("listens at", StringComparison.Ordinal))
+            );
+            var next = await RunningProgram.RunAsync(
+                cluster.Folder,
+                Repository.Ordo,
+                ["next", "invoices", "--server", $"https://{cluster.Member(id).Address}"],
+                trusting
+            );
             Assert.Equal([$"{id}"], next.Succeeded());
         }
 
         await cluster.KillAsync(1);
         cluster.StartMember(1); // Without its certificate nobody talks to it any more.
-        await Until.TrueAsync("it is told why", () => cluster.ErrorsOf(1).Any(line => line.Contains("speak TLS only: set tls:authority", StringComparison.Ordinal)));
+        await Until.TrueAsync("it is told why", () =>
+            cluster
+                .ErrorsOf(1)
+                .Any(line => line.Contains("speak TLS only: set tls:authority", StringComparison.Ordinal))
+        );
     }
 
     [Fact]
@@ -101,11 +155,21 @@ public sealed class MembersTests
         Assert.Equal(1, (await cluster.Member(1).NextAsync("invoices")).First);
     }
 
-    private static Task<Finished> RunAsync(ServedCluster cluster, string verb, params string[] arguments) => RunningProgram.RunOrdoAsync(
-        cluster.Folder, ["cluster", verb, .. arguments, "--server", string.Join(',', cluster.Members.Where(member => member.Id < 4).Select(member => member.Address))]);
+    private static Task<Finished> RunAsync(ServedCluster cluster, string verb, params string[] arguments) =>
+        RunningProgram.RunOrdoAsync(
+            cluster.Folder,
+            [
+                "cluster",
+                verb,
+                .. arguments,
+                "--server",
+                string.Join(',', cluster.Members.Where(member => member.Id < 4).Select(member => member.Address)),
+            ]
+        );
 
     private static async Task<bool> Refuses4Async(ServedCluster cluster, string reason) =>
-        await cluster.Member(4).TryNextAsync("invoices") is { } answer && answer.Text.Contains(reason, StringComparison.Ordinal);
+        await cluster.Member(4).TryNextAsync("invoices") is { } answer
+        && answer.Text.Contains(reason, StringComparison.Ordinal);
 
     private static void Name(ServedCluster cluster, string name)
     {
@@ -115,7 +179,9 @@ public sealed class MembersTests
         File.WriteAllText(path, file.ToJsonString());
     }
 
-    /// <summary>Who forms the cluster knows only the first members; the last one has a file of its own that names all.</summary>
+    /// <summary>
+    /// Who forms the cluster knows only the first members; the last one has a file of its own that names all.
+    /// </summary>
     private static void Reduce(ServedCluster cluster, int to)
     {
         var path = Path.Combine(cluster.Folder, "ordo.json");

@@ -13,19 +13,31 @@ public sealed class OnEtcdTests
 {
     private const string Sequence = "once";
 
-    private static readonly Dictionary<string, int> SmallLog = new() { ["snapshotEveryBytes"] = 64 * 1024, ["segmentBytes"] = 9 * 1024 * 1024 };
+    private static readonly Dictionary<string, int> SmallLog = new()
+    {
+        ["snapshotEveryBytes"] = 64 * 1024,
+        ["segmentBytes"] = 9 * 1024 * 1024,
+    };
 
     [Fact]
     public async Task Ids_are_consecutive_and_reads_are_current_while_members_and_servers_of_etcd_are_killed()
     {
         await using var etcd = await EtcdServers.StartAsync(3);
         await using var cluster = await ServedCluster.StartAsync(3, SmallLog, cluster => etcd.Order(cluster));
-        await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = [.. cluster.Members.Select(member => member.Address)], Timeout = Until.Limit });
+        await using var client = new OrdoClient(
+            new OrdoClientOptions
+            {
+                Endpoints = [.. cluster.Members.Select(member => member.Address)],
+                Timeout = Until.Limit,
+            }
+        );
         var reads = new int[3];
         List<Caller> callers =
         [
             .. Enumerable.Range(0, 6).Select(number => RestCaller.Create(number, cluster.Members, Sequence)),
-            .. Enumerable.Range(0, 24).Select(_ => new Caller(async _ => (await client.Sequence(Sequence).NextAsync(), 0))),
+            .. Enumerable
+                .Range(0, 24)
+                .Select(_ => new Caller(async _ => (await client.Sequence(Sequence).NextAsync(), 0))),
             .. cluster.Members.Select(member => new Caller(_ => NextAndReadAsync(member))),
         ];
         using var stop = new CancellationTokenSource();
@@ -49,7 +61,9 @@ public sealed class OnEtcdTests
             Enumerable.Range(0, 3).ToList().ForEach(etcd.Start);
             await AllAreServedAsync();
             await Until.TrueAsync("the log is cut", etcd.IsCutAsync);
-            await Until.TrueAsync("each member has been read often", () => calling.Exists(call => call.IsFaulted) || reads.Min() >= 20);
+            await Until.TrueAsync("each member has been read often", () =>
+                calling.Exists(call => call.IsFaulted) || reads.Min() >= 20
+            );
         }
         finally
         {
@@ -60,12 +74,17 @@ public sealed class OnEtcdTests
         var history = new History([.. callers.SelectMany(caller => caller.Calls)]);
         history.IsGapFree();
         history.IsInRealTimeOrder();
-        Assert.Equal(history.Count + 1, await client.Sequence(Sequence).NextAsync(TestContext.Current.CancellationToken));
+        Assert.Equal(
+            history.Count + 1,
+            await client.Sequence(Sequence).NextAsync(TestContext.Current.CancellationToken)
+        );
 
         async Task AllAreServedAsync()
         {
             var now = Stopwatch.GetTimestamp();
-            await Until.TrueAsync("each caller has a new id", () => calling.Exists(call => call.IsFaulted) || callers.TrueForAll(caller => caller.LastBegan > now));
+            await Until.TrueAsync("each caller has a new id", () =>
+                calling.Exists(call => call.IsFaulted) || callers.TrueForAll(caller => caller.LastBegan > now)
+            );
             await Task.WhenAll(calling.Where(call => call.IsFaulted));
         }
 
@@ -74,7 +93,10 @@ public sealed class OnEtcdTests
             var id = await client.Sequence(Sequence).NextAsync();
             if (await reader.TrySendAsync(HttpMethod.Get, $"v1/sequences/{Sequence}") is { IsToBeRetried: false } read)
             {
-                Assert.True(read.Json.GetProperty("last").GetInt64() >= id, $"After id {id} member {reader.Id} says {read.Text}");
+                Assert.True(
+                    read.Json.GetProperty("last").GetInt64() >= id,
+                    $"After id {id} member {reader.Id} says {read.Text}"
+                );
                 reads[reader.Id - 1]++;
             }
 
@@ -92,7 +114,10 @@ public sealed class OnEtcdTests
         Assert.NotEmpty(await etcd.RunAsync("get", "--prefix", "--keys-only", "ordo/log/"));
         await cluster.StartAgainAsync();
         Assert.Equal(2, (await cluster.Member(3).NextAsync(Sequence)).First);
-        Assert.Equal(["1\thello"], await cluster.PrintedAsync("topic", "read", "news", "--server", cluster.Member(2).Address));
+        Assert.Equal(
+            ["1\thello"],
+            await cluster.PrintedAsync("topic", "read", "news", "--server", cluster.Member(2).Address)
+        );
     }
 
     [Fact]
@@ -219,7 +244,11 @@ public sealed class OnEtcdTests
         foreach (var member in new[] { 1, 3, 3 }) // Whatever starts them again, they have not forgotten.
         {
             Assert.Equal(1, await cluster.StartMember(member).ExitAsync());
-            Assert.Contains("it was set back to an older snapshot", cluster.ErrorsOf(member)[^1], StringComparison.Ordinal);
+            Assert.Contains(
+                "it was set back to an older snapshot",
+                cluster.ErrorsOf(member)[^1],
+                StringComparison.Ordinal
+            );
         }
 
         // What it has goes on below another prefix.
@@ -245,8 +274,12 @@ public sealed class OnEtcdTests
         await cluster.Member(1).NextAsync(Sequence, count: 50);
         await etcd.RunAsync("snapshot", "save", "old");
         await cluster.Member(1).NextAsync(Sequence);
-        var newest = (await etcd.RunAsync("get", "--prefix", "--keys-only", "ordo/log/")).Last(line => line.Length > 0)["ordo/log/".Length..];
-        await Until.TrueAsync("the member has noted its newest batch", () => File.ReadAllText(Path.Combine(cluster.DataOf(1), "etcd")).Contains(newest, StringComparison.Ordinal));
+        var newest = (await etcd.RunAsync("get", "--prefix", "--keys-only", "ordo/log/")).Last(line => line.Length > 0)[
+            "ordo/log/".Length..
+        ];
+        await Until.TrueAsync("the member has noted its newest batch", () =>
+            File.ReadAllText(Path.Combine(cluster.DataOf(1), "etcd")).Contains(newest, StringComparison.Ordinal)
+        );
         await cluster.KillAsync(1);
         await etcd.RestoreAsync("old");
         Assert.Equal(1, await cluster.StartMember(1).ExitAsync());
@@ -261,12 +294,26 @@ public sealed class OnEtcdTests
     public async Task Addresses_and_prefixes_that_cannot_be_right_are_refused_before_anything_is_written()
     {
         using var folder = new TemporaryFolder();
-        (await RunningProgram.RunOrdoAsync(folder.Path, "up", "--order", "etcd", "--etcd", "localhost")).SaysOnly(2, "--etcd is 'localhost'; allowed: host:port");
+        (await RunningProgram.RunOrdoAsync(folder.Path, "up", "--order", "etcd", "--etcd", "localhost")).SaysOnly(
+            2,
+            "--etcd is 'localhost'; allowed: host:port"
+        );
         Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
         await using var cluster = await ServedCluster.StartAsync(1, started: 0);
         foreach (var prefix in new[] { "team", "team/log/" })
         {
-            var refused = await RunningProgram.RunOrdoAsync(cluster.Folder, "serve", "--member", "1", "--order", "etcd", "--etcd", "127.0.0.1:1", "--set", $"etcd:prefix={prefix}");
+            var refused = await RunningProgram.RunOrdoAsync(
+                cluster.Folder,
+                "serve",
+                "--member",
+                "1",
+                "--order",
+                "etcd",
+                "--etcd",
+                "127.0.0.1:1",
+                "--set",
+                $"etcd:prefix={prefix}"
+            );
             refused.SaysOnly(2, "a text that ends with /");
         }
     }
@@ -275,18 +322,26 @@ public sealed class OnEtcdTests
     public async Task An_etcd_that_fills_up_is_said_with_what_helps()
     {
         await using var etcd = await EtcdServers.StartAsync();
-        await using var cluster = await ServedCluster.StartAsync(1, prepare: cluster => etcd.Order(cluster, ("maxBytes", 16 * 1024 * 1024)));
+        await using var cluster = await ServedCluster.StartAsync(1, prepare: cluster =>
+            etcd.Order(cluster, ("maxBytes", 16 * 1024 * 1024))
+        );
         Answer? refused = null;
         await Until.TrueAsync("commands are refused", async () =>
         {
-            await Task.WhenAll(Enumerable.Range(0, 50).Select(number => etcd.RunAsync("put", $"somebody-else-{number % 2}", new string('x', 100_000))));
+            await Task.WhenAll(
+                Enumerable
+                    .Range(0, 50)
+                    .Select(number => etcd.RunAsync("put", $"somebody-else-{number % 2}", new string('x', 100_000)))
+            );
             refused = await cluster.Member(1).NextAsync(Sequence);
             return refused.Status == HttpStatusCode.ServiceUnavailable;
         });
         Assert.Contains("--auto-compaction-retention", refused!.Text, StringComparison.Ordinal);
         await etcd.RunAsync("del", "--prefix", "somebody-else");
         await etcd.RunAsync("compact", $"{await etcd.RevisionAsync()}");
-        await Until.TrueAsync("commands are taken again", async () => (await cluster.Member(1).NextAsync(Sequence)).Status == HttpStatusCode.OK);
+        await Until.TrueAsync("commands are taken again", async () =>
+            (await cluster.Member(1).NextAsync(Sequence)).Status == HttpStatusCode.OK
+        );
     }
 
     [Fact]
@@ -294,12 +349,27 @@ public sealed class OnEtcdTests
     {
         await using var etcd = await EtcdServers.StartAsync(isSecure: true);
         await etcd.RequireUserAsync("root:everything", "ordo:secret", prefix: "team/");
-        await using var cluster = await ServedCluster.StartAsync(2, prepare: cluster => etcd.Order(
-            cluster, ("prefix", "team/"), ("user", "ordo:secret"), ("authority", etcd.Certificate), ("certificate", etcd.Certificate), ("key", etcd.Key)));
+        await using var cluster = await ServedCluster.StartAsync(2, prepare: cluster =>
+            etcd.Order(
+                cluster,
+                ("prefix", "team/"),
+                ("user", "ordo:secret"),
+                ("authority", etcd.Certificate),
+                ("certificate", etcd.Certificate),
+                ("key", etcd.Key)
+            )
+        );
         Assert.Equal(1, (await cluster.Member(1).NextAsync(Sequence)).First);
         Assert.Equal(2, (await cluster.Member(2).NextAsync(Sequence)).First);
         await cluster.KillAsync(1);
-        var refused = await RunningProgram.RunOrdoAsync(cluster.Folder, "serve", "--member", "1", "--set", "etcd:user=ordo:wrong");
+        var refused = await RunningProgram.RunOrdoAsync(
+            cluster.Folder,
+            "serve",
+            "--member",
+            "1",
+            "--set",
+            "etcd:user=ordo:wrong"
+        );
         Assert.Equal(1, refused.ExitCode);
         Assert.Contains("authentication failed", refused.Errors[^1], StringComparison.Ordinal);
         Assert.Contains("(etcd:user)", refused.Errors[^1], StringComparison.Ordinal);
@@ -310,12 +380,33 @@ public sealed class OnEtcdTests
     {
         await using var etcd = await EtcdServers.StartAsync();
         using var folder = new TemporaryFolder();
-        var settings = new Dictionary<string, string> { ["Ordo__order"] = "etcd", ["Ordo__etcd__servers"] = etcd.Addresses, ["Count"] = "2", ["Every"] = "00:00:00.01" };
+        var settings = new Dictionary<string, string>
+        {
+            ["Ordo__order"] = "etcd",
+            ["Ordo__etcd__servers"] = etcd.Addresses,
+            ["Count"] = "2",
+            ["Every"] = "00:00:00.01",
+        };
         string[] words = ["--contentRoot", folder.Path];
-        Assert.Equal(["ticket 1", "ticket 2"], Tickets((await RunningProgram.RunAsync(folder.Path, Repository.Built("Worker", "Worker"), words, settings)).Succeeded()));
-        Assert.Equal(["ticket 3", "ticket 4"], Tickets((await RunningProgram.RunAsync(folder.Path, Repository.Built("Worker", "Worker"), words, settings)).Succeeded()));
+        Assert.Equal(
+            ["ticket 1", "ticket 2"],
+            Tickets(
+                (
+                    await RunningProgram.RunAsync(folder.Path, Repository.Built("Worker", "Worker"), words, settings)
+                ).Succeeded()
+            )
+        );
+        Assert.Equal(
+            ["ticket 3", "ticket 4"],
+            Tickets(
+                (
+                    await RunningProgram.RunAsync(folder.Path, Repository.Built("Worker", "Worker"), words, settings)
+                ).Succeeded()
+            )
+        );
 
-        static IEnumerable<string> Tickets(IEnumerable<string> lines) => lines.Where(line => line.StartsWith("ticket", StringComparison.Ordinal));
+        static IEnumerable<string> Tickets(IEnumerable<string> lines) =>
+            lines.Where(line => line.StartsWith("ticket", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -325,10 +416,32 @@ public sealed class OnEtcdTests
         await using var cluster = await ServedCluster.StartAsync(1, prepare: cluster => etcd.Order(cluster));
         await cluster.Member(1).NextAsync(Sequence);
         await cluster.KillAsync(1);
-        var refused = await RunningProgram.RunOrdoAsync(cluster.Folder, "serve", "--member", "1", "--set", "etcd:prefix=other/");
+        var refused = await RunningProgram.RunOrdoAsync(
+            cluster.Folder,
+            "serve",
+            "--member",
+            "1",
+            "--set",
+            "etcd:prefix=other/"
+        );
         Assert.Equal(1, refused.ExitCode);
-        Assert.Contains("this is another etcd, or another prefix (etcd:prefix)", refused.Errors[^1], StringComparison.Ordinal);
-        (await RunningProgram.RunOrdoAsync(cluster.Folder, "serve", "--member", "1", "--set", "order=members", "--set", "etcd:servers=")).SaysOnly(1, "comes from an etcd: start it with --order etcd");
+        Assert.Contains(
+            "this is another etcd, or another prefix (etcd:prefix)",
+            refused.Errors[^1],
+            StringComparison.Ordinal
+        );
+        (
+            await RunningProgram.RunOrdoAsync(
+                cluster.Folder,
+                "serve",
+                "--member",
+                "1",
+                "--set",
+                "order=members",
+                "--set",
+                "etcd:servers="
+            )
+        ).SaysOnly(1, "comes from an etcd: start it with --order etcd");
     }
 
     [Fact]
@@ -337,17 +450,45 @@ public sealed class OnEtcdTests
         await using var etcd = await EtcdServers.StartAsync();
         await using var one = await ServedCluster.StartAsync(1, prepare: cluster => etcd.Order(cluster));
         await one.KillAsync(1);
-        var refused = await RunningProgram.RunOrdoAsync(one.Folder, "serve", "--member", "1", "--data", "another", "--bootstrap");
+        var refused = await RunningProgram.RunOrdoAsync(
+            one.Folder,
+            "serve",
+            "--member",
+            "1",
+            "--data",
+            "another",
+            "--bootstrap"
+        );
         Assert.Equal(1, refused.ExitCode);
-        Assert.Contains("Give each cluster a prefix of its own (etcd:prefix)", refused.Errors[^1], StringComparison.Ordinal);
+        Assert.Contains(
+            "Give each cluster a prefix of its own (etcd:prefix)",
+            refused.Errors[^1],
+            StringComparison.Ordinal
+        );
 
         // The first member of the other cluster is somewhere else, and the second one is not there yet.
         var ports = MemberPorts.Base(2);
-        var members = $$"""[{"id":1,"address":"127.0.0.1","apiPort":{{ports}},"peerPort":{{ports + 1}},"data":"a"},{"id":2,"address":"127.0.0.1","apiPort":{{ports + 2}},"peerPort":{{ports + 3}},"data":"b"}]""";
-        File.WriteAllText(Path.Combine(one.Folder, "other.json"), $$"""{"cluster":{"members":{{members}} },"order":"etcd","etcd":{"servers":"{{etcd.Addresses}}"} }""");
-        var second = await RunningProgram.RunOrdoAsync(one.Folder, "serve", "--config", "other.json", "--member", "2", "--bootstrap");
+        var members =
+            $$"""[{"id":1,"address":"127.0.0.1","apiPort":{{ports}},"peerPort":{{ports + 1}},"data":"a"},{"id":2,"address":"127.0.0.1","apiPort":{{ports + 2}},"peerPort":{{ports + 3}},"data":"b"}]""";
+        File.WriteAllText(
+            Path.Combine(one.Folder, "other.json"),
+            $$"""{"cluster":{"members":{{members}} },"order":"etcd","etcd":{"servers":"{{etcd.Addresses}}"} }"""
+        );
+        var second = await RunningProgram.RunOrdoAsync(
+            one.Folder,
+            "serve",
+            "--config",
+            "other.json",
+            "--member",
+            "2",
+            "--bootstrap"
+        );
         Assert.Equal(1, second.ExitCode);
-        Assert.Contains($"and the list of members here says 127.0.0.1:{ports + 1}", second.Errors[^1], StringComparison.Ordinal);
+        Assert.Contains(
+            $"and the list of members here says 127.0.0.1:{ports + 1}",
+            second.Errors[^1],
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -355,7 +496,11 @@ public sealed class OnEtcdTests
     {
         await using var etcd = await EtcdServers.StartAsync();
         await etcd.KillAsync(0);
-        await using var cluster = await ServedCluster.StartAsync(2, prepare: cluster => etcd.Order(cluster), started: 0);
+        await using var cluster = await ServedCluster.StartAsync(
+            2,
+            prepare: cluster => etcd.Order(cluster),
+            started: 0
+        );
         await using var waiting = RunningProgram.Ordo(cluster.Folder, "serve", "--member", "2");
         await SaysAsync("whether etcd:servers is right");
         etcd.Start(0);
@@ -411,17 +556,41 @@ public sealed class OnEtcdTests
     }
 
     /// <summary>Keeps three members busy until all have a snapshot, and what it covers has left etcd.</summary>
-    private static Task CutLogAsync(EtcdServers etcd, ServedCluster cluster) => Until.TrueAsync("the log is cut", async () =>
-    {
-        await Task.WhenAll(Enumerable.Range(0, 100).Select(number => cluster.Members[number % 3].NextAsync(new string('n', 200), $"{Guid.NewGuid():N}".PadRight(200, 'k'))));
-        return await etcd.IsCutAsync();
-    });
+    private static Task CutLogAsync(EtcdServers etcd, ServedCluster cluster) =>
+        Until.TrueAsync("the log is cut", async () =>
+        {
+            await Task.WhenAll(
+                Enumerable
+                    .Range(0, 100)
+                    .Select(number =>
+                        cluster
+                            .Members[number % 3]
+                            .NextAsync(new string('n', 200), $"{Guid.NewGuid():N}".PadRight(200, 'k'))
+                    )
+            );
+            return await etcd.IsCutAsync();
+        });
 
     /// <summary>Has what the first member holds go on below another prefix, ten ids further.</summary>
     private static async Task RecoverAsync(EtcdServers etcd, ServedCluster cluster)
     {
         Directory.Move(cluster.DataOf(1), $"{cluster.Folder}/left");
         etcd.Order(cluster, ("prefix", "again/"));
-        (await RunningProgram.RunOrdoAsync(cluster.Folder, "cluster", "recover", "left", "--config", "ordo.json", "--member", "1", "--data", cluster.DataOf(1), "--advance", "10")).Succeeded();
+        (
+            await RunningProgram.RunOrdoAsync(
+                cluster.Folder,
+                "cluster",
+                "recover",
+                "left",
+                "--config",
+                "ordo.json",
+                "--member",
+                "1",
+                "--data",
+                cluster.DataOf(1),
+                "--advance",
+                "10"
+            )
+        ).Succeeded();
     }
 }

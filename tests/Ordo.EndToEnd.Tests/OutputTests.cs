@@ -9,11 +9,15 @@ public sealed class OutputTests
     public async Task A_client_whose_reader_has_left_takes_no_more_ids()
     {
         await using var cluster = await UpCluster.StartAsync(1);
-        var ended = await ShellAsync(cluster, """for i in {1..3000}; do echo get; done > gets; "$ORDO" client < gets | head -2; echo "${PIPESTATUS[0]}" """);
+        var ended = await ShellAsync(
+            cluster,
+            """for i in {1..3000}; do echo get; done > gets; "$ORDO" client < gets | head -2; echo "${PIPESTATUS[0]}" """
+        );
         Assert.Equal("1", ended.Output[^1]);
         Assert.Empty(ended.Errors);
 
-        // The two that were read, one more that nobody read, and those that were under way when the reader left: by no means all that were asked for.
+        // The two that were read, one more that nobody read, and those that were under way when the reader left: by no
+        // means all that were asked for.
         var next = Assert.Single(await cluster.PrintedAsync("next", "default"));
         Assert.InRange(int.Parse(next), 3, 2_000);
     }
@@ -30,7 +34,9 @@ public sealed class OutputTests
 
         Signals.TerminateProcess(cluster.Up.Id);
         var ended = await cluster.Up.FinishedAsync();
-        Assert.DoesNotContain(ended.Errors, line => line.Contains("fail:", StringComparison.Ordinal) || line.Contains("Exception", StringComparison.Ordinal));
+        Assert.DoesNotContain(ended.Errors, line =>
+            line.Contains("fail:", StringComparison.Ordinal) || line.Contains("Exception", StringComparison.Ordinal)
+        );
     }
 
     [Theory]
@@ -42,7 +48,10 @@ public sealed class OutputTests
     public async Task A_full_standard_output_is_one_line(string verb)
     {
         await using var cluster = await UpCluster.StartAsync(1);
-        (await ShellAsync(cluster, $"\"$ORDO\" {verb} > /dev/full")).SaysOnly(1, "ordo: The standard output cannot be written: No space left");
+        (await ShellAsync(cluster, $"\"$ORDO\" {verb} > /dev/full")).SaysOnly(
+            1,
+            "ordo: The standard output cannot be written: No space left"
+        );
         var left = await ShellAsync(cluster, $"\"$ORDO\" {verb} | true; echo \"${{PIPESTATUS[0]}}\"");
         Assert.Contains(Assert.Single(left.Output), new[] { "0", "1" }); // 0 when all of it fitted before the reader left.
         Assert.Empty(left.Errors);
@@ -62,11 +71,20 @@ public sealed class OutputTests
         using var folder = new TemporaryFolder();
         File.CreateSymbolicLink(Path.Combine(folder.Path, "mine"), Repository.Ordo);
         var basePort = MemberPorts.Base(1);
-        await using var up = RunningProgram.Start(folder.Path, "/bin/sh", ["-c", $"exec ./mine up --members 1 --base-port {basePort}"]);
+        await using var up = RunningProgram.Start(
+            folder.Path,
+            "/bin/sh",
+            ["-c", $"exec ./mine up --members 1 --base-port {basePort}"]
+        );
         await up.LineAsync(line => line.StartsWith("  ./mine next invoices", StringComparison.Ordinal));
         Assert.Equal(0, await up.StopAsync());
     }
 
-    private static Task<Finished> ShellAsync(UpCluster cluster, string line) => RunningProgram.RunAsync(
-        cluster.Folder, "/bin/bash", ["-c", line], new Dictionary<string, string>(cluster.Environment) { ["ORDO"] = Repository.Ordo });
+    private static Task<Finished> ShellAsync(UpCluster cluster, string line) =>
+        RunningProgram.RunAsync(
+            cluster.Folder,
+            "/bin/bash",
+            ["-c", line],
+            new Dictionary<string, string>(cluster.Environment) { ["ORDO"] = Repository.Ordo }
+        );
 }

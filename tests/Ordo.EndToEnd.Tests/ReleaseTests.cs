@@ -17,7 +17,12 @@ public sealed class ReleaseTests : IDisposable
     {
         // MSBuild nodes that outlive the script would keep its output open.
         var environment = new Dictionary<string, string> { ["MSBUILDDISABLENODEREUSE"] = "1" };
-        await using var release = RunningProgram.Start(_folder.Path, Repository.PathOf("eng/release"), [Version, "--out", "."], environment);
+        await using var release = RunningProgram.Start(
+            _folder.Path,
+            Repository.PathOf("eng/release"),
+            [Version, "--out", "."],
+            environment
+        );
         var exitCode = await release.Exited.WaitAsync(TestContext.Current.CancellationToken);
         Assert.True(exitCode == 0, string.Join('\n', [.. release.Output, .. release.Errors]));
 
@@ -38,7 +43,11 @@ public sealed class ReleaseTests : IDisposable
         await RunAsync("tar", "-xzf", $"{download}.tar.gz");
         Assert.True(File.Exists(Path.Combine(download, "LICENSE")));
         Assert.True(File.Exists(Path.Combine(download, "ordo.service")));
-        Assert.Contains("google.protobuf/", File.ReadAllText(Path.Combine(download, "THIRD-PARTY-NOTICES")), StringComparison.Ordinal);
+        Assert.Contains(
+            "google.protobuf/",
+            File.ReadAllText(Path.Combine(download, "THIRD-PARTY-NOTICES")),
+            StringComparison.Ordinal
+        );
 
         var ordo = Path.Combine(download, "ordo");
         Assert.StartsWith(Version, Assert.Single(await RunAsync(ordo, "--version")), StringComparison.Ordinal);
@@ -46,7 +55,11 @@ public sealed class ReleaseTests : IDisposable
         Assert.Equal(hasReferenceSystems, help.Any(line => line.StartsWith("  chord ", StringComparison.Ordinal)));
 
         var basePort = Clusters.MemberPorts.Base(members: 1);
-        await using var up = RunningProgram.Start(download, ordo, ["up", "--members", "1", "--base-port", $"{basePort}"]);
+        await using var up = RunningProgram.Start(
+            download,
+            ordo,
+            ["up", "--members", "1", "--base-port", $"{basePort}"]
+        );
         await up.LineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
         Assert.Equal(["1"], await RunAsync(ordo, "next", "invoices", "--server", $"127.0.0.1:{basePort + 10}"));
         Assert.Equal(0, await up.StopAsync());

@@ -19,7 +19,9 @@ public sealed class RepairTests
             await cluster.KillAsync(damaged);
             LoseByte(Path.Combine(cluster.DataOf(damaged), Log));
             cluster.StartMember(damaged);
-            await Until.TrueAsync("the directory is set aside", () => Directory.GetDirectories(cluster.DataOf(damaged), "set-aside-*").Length == 1);
+            await Until.TrueAsync("the directory is set aside", () =>
+                Directory.GetDirectories(cluster.DataOf(damaged), "set-aside-*").Length == 1
+            );
             await cluster.VotesAsync(damaged);
             await cluster.ReadyAsync(damaged);
 
@@ -38,7 +40,11 @@ public sealed class RepairTests
         var history = await CallWhileAsync(cluster, async () =>
         {
             LoseByte(log);
-            await Until.TrueAsync("the damage is told", () => cluster.ErrorsOf(damaged).Any(line => line.Contains($"'{Log}' is damaged at offset 64", StringComparison.Ordinal)));
+            await Until.TrueAsync("the damage is told", () =>
+                cluster
+                    .ErrorsOf(damaged)
+                    .Any(line => line.Contains($"'{Log}' is damaged at offset 64", StringComparison.Ordinal))
+            );
             await Until.TrueAsync("the log goes on without it", () => !File.Exists(log));
             await cluster.KillAsync(damaged);
             cluster.StartMember(damaged);
@@ -61,14 +67,19 @@ public sealed class RepairTests
     private static async Task<History> CallWhileAsync(ServedCluster cluster, Func<Task> happens)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        var callers = Enumerable.Range(0, 4).Select(number => RestCaller.Create(number, cluster.Members, "invoices")).ToList();
+        var callers = Enumerable
+            .Range(0, 4)
+            .Select(number => RestCaller.Create(number, cluster.Members, "invoices"))
+            .ToList();
         var running = callers.Select(caller => Task.Run(() => caller.RunAsync(stop.Token))).ToList();
         try
         {
             await Until.TrueAsync("all have ids", () => callers.All(caller => caller.Count > 10));
             await happens();
             var before = callers.Select(caller => caller.Count).ToList();
-            await Until.TrueAsync("all go on", () => callers.Zip(before).All(caller => caller.First.Count > caller.Second + 1));
+            await Until.TrueAsync("all go on", () =>
+                callers.Zip(before).All(caller => caller.First.Count > caller.Second + 1)
+            );
         }
         finally
         {

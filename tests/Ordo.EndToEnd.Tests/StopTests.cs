@@ -7,7 +7,10 @@ namespace Ordo.EndToEnd.Tests;
 /// <summary>How <c>ordo up</c> ends.</summary>
 public sealed class StopTests
 {
-    /// <summary>No timed test: far above the 5 s that DESIGN promises, which the figures that are told are held against; only a stop that hangs meets this.</summary>
+    /// <summary>
+    /// No timed test: far above the 5 s that DESIGN promises, which the figures that are told are held against; only a
+    /// stop that hangs meets this.
+    /// </summary>
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(30);
 
     [Theory]
@@ -23,7 +26,10 @@ public sealed class StopTests
         Assert.Equal(0, await cluster.Up.StopAsync());
         var took = Stopwatch.GetElapsedTime(asked);
 
-        Notes.Write($"stop{string.Concat(options)}.txt", [$"stop of up {string.Join(' ', options)}: {took.TotalMilliseconds:0} ms (bar: 5000 ms)"]);
+        Notes.Write(
+            $"stop{string.Concat(options)}.txt",
+            [$"stop of up {string.Join(' ', options)}: {took.TotalMilliseconds:0} ms (bar: 5000 ms)"]
+        );
         Assert.True(MemberPorts.AreFree(cluster.Members), "Somebody still listens.");
         Assert.True(took < StopLimit, $"The stop took {took}.");
         Assert.DoesNotContain(cluster.Up.Output, line => line.Contains("\"ended\"", StringComparison.Ordinal));
@@ -35,7 +41,9 @@ public sealed class StopTests
         await using var cluster = await ServedCluster.StartAsync(1);
         var served = cluster.Process(1);
         var api = cluster.Member(1);
-        await Until.TrueAsync("it says where it listens", () => served.Errors.Any(line => line.Contains($"listens at {api.Address} (API)", StringComparison.Ordinal)));
+        await Until.TrueAsync("it says where it listens", () =>
+            served.Errors.Any(line => line.Contains($"listens at {api.Address} (API)", StringComparison.Ordinal))
+        );
         Signals.HangUpProcess(served.Id);
         Assert.Equal(0, await served.ExitAsync());
     }
@@ -47,12 +55,21 @@ public sealed class StopTests
         await cluster.KillAsync(1);
         string[] serve = ["serve", "--config", Path.Combine(cluster.Folder, "ordo.json"), "--member", "1", "--json"];
         var printed = (await RunningProgram.RunOrdoAsync(cluster.Folder, [.. serve, "--print-config"])).Succeeded();
-        var deadline = JsonDocument.Parse(Assert.Single(printed)).RootElement.EnumerateArray().Single(value => value.GetProperty("key").GetString() == "requests:deadlineMs");
-        Assert.Equal(("5000", "default"), (deadline.GetProperty("value").GetString(), deadline.GetProperty("origin").GetString()));
+        var deadline = JsonDocument
+            .Parse(Assert.Single(printed))
+            .RootElement.EnumerateArray()
+            .Single(value => value.GetProperty("key").GetString() == "requests:deadlineMs");
+        Assert.Equal(
+            ("5000", "default"),
+            (deadline.GetProperty("value").GetString(), deadline.GetProperty("origin").GetString())
+        );
 
         await using var served = RunningProgram.Ordo(cluster.Folder, serve);
         await Until.TrueAsync("it says where it listens", () => served.Output.Count > 0);
-        Assert.Equal(cluster.Member(1).Address, JsonDocument.Parse(served.Output[0]).RootElement.GetProperty("api").GetString());
+        Assert.Equal(
+            cluster.Member(1).Address,
+            JsonDocument.Parse(served.Output[0]).RootElement.GetProperty("api").GetString()
+        );
     }
 
     [Fact]
@@ -60,7 +77,10 @@ public sealed class StopTests
     {
         await using var cluster = await UpCluster.StartAsync(1);
         Assert.Equal(0, await cluster.Up.StopAsync());
-        Assert.Equal($"ordo: stopping; the data stays in {Path.Combine(cluster.Folder, "ordo-data")}", cluster.Up.Errors[^1]);
+        Assert.Equal(
+            $"ordo: stopping; the data stays in {Path.Combine(cluster.Folder, "ordo-data")}",
+            cluster.Up.Errors[^1]
+        );
     }
 
     [Fact]

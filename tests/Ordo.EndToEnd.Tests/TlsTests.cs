@@ -15,21 +15,42 @@ public sealed class TlsTests
             Path.Combine(folder.Path, "ordo.json"),
             $$"""
             {
-              "cluster": { "members": [ { "id": 1, "address": "127.0.0.1", "apiPort": {{port}}, "peerPort": {{port + 2}}, "data": "data" } ] },
+              "cluster": { "members": [ { "id": 1, "address": "127.0.0.1", "apiPort": {{port}}, "peerPort": {{port
+                + 2}}, "data": "data" } ] },
               "tls": { "certificate": "certificate.pem", "key": "key.pem" }
             }
             """,
-            TestContext.Current.CancellationToken);
+            TestContext.Current.CancellationToken
+        );
         await using var member = RunningProgram.Ordo(folder.Path, "serve", "--member", "1", "--bootstrap");
-        await Until.TrueAsync("the member leads", () => member.Errors.Any(line => line.Contains("Leader", StringComparison.Ordinal)) || member.Exited.IsCompleted);
+        await Until.TrueAsync("the member leads", () =>
+            member.Errors.Any(line => line.Contains("Leader", StringComparison.Ordinal)) || member.Exited.IsCompleted
+        );
 
         var secure = $"https://127.0.0.1:{port}";
         Assert.Equal(["1"], (await TrustingAsync("next", "orders", "--server", secure)).Succeeded());
-        Assert.Contains("orders", (await TrustingAsync("seq", "ls", "--server", secure)).Succeeded()[1], StringComparison.Ordinal);
-        (await RunningProgram.RunOrdoAsync(folder.Path, "seq", "ls", "--server", secure)).SaysOnly(1, "certificate", "SSL_CERT_FILE");
-        (await RunningProgram.RunOrdoAsync(folder.Path, "next", "orders", "--server", secure)).SaysOnly(1, "certificate", "SSL_CERT_FILE");
+        Assert.Contains(
+            "orders",
+            (await TrustingAsync("seq", "ls", "--server", secure)).Succeeded()[1],
+            StringComparison.Ordinal
+        );
+        (await RunningProgram.RunOrdoAsync(folder.Path, "seq", "ls", "--server", secure)).SaysOnly(
+            1,
+            "certificate",
+            "SSL_CERT_FILE"
+        );
+        (await RunningProgram.RunOrdoAsync(folder.Path, "next", "orders", "--server", secure)).SaysOnly(
+            1,
+            "certificate",
+            "SSL_CERT_FILE"
+        );
 
-        Task<Finished> TrustingAsync(params IReadOnlyList<string> arguments) => RunningProgram.RunAsync(
-            folder.Path, Repository.Ordo, arguments, new Dictionary<string, string> { ["SSL_CERT_FILE"] = Path.Combine(folder.Path, "certificate.pem") });
+        Task<Finished> TrustingAsync(params IReadOnlyList<string> arguments) =>
+            RunningProgram.RunAsync(
+                folder.Path,
+                Repository.Ordo,
+                arguments,
+                new Dictionary<string, string> { ["SSL_CERT_FILE"] = Path.Combine(folder.Path, "certificate.pem") }
+            );
     }
 }

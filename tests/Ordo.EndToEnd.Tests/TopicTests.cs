@@ -33,11 +33,20 @@ public sealed class TopicTests
     public async Task A_topic_has_offsets_readers_with_a_place_and_limits()
     {
         await using var cluster = await UpCluster.StartAsync(1);
-        Assert.Equal(["1"], await cluster.PrintedAsync("topic", "publish", "news", "a\tb\u001b", "--key", "k", "--type", "text/plain"));
-        Assert.Equal(["1"], await cluster.PrintedAsync("topic", "publish", "news", "a\tb\u001b", "--key", "k", "--type", "text/plain"));
+        Assert.Equal(
+            ["1"],
+            await cluster.PrintedAsync("topic", "publish", "news", "a\tb\u001b", "--key", "k", "--type", "text/plain")
+        );
+        Assert.Equal(
+            ["1"],
+            await cluster.PrintedAsync("topic", "publish", "news", "a\tb\u001b", "--key", "k", "--type", "text/plain")
+        );
         Assert.Equal(["2", "3"], (await cluster.TypeAsync("two\nthree", "topic", "publish", "news")).Succeeded());
         Assert.Equal(["1\ta b\\u001b", "2\ttwo", "3\tthree"], await cluster.PrintedAsync("topic", "read", "news"));
-        Assert.Matches("""^{"offset":3,"time":"[^"]+","type":"","data":"three"}$""", Assert.Single(await cluster.PrintedAsync("topic", "read", "news", "--from", "3", "--json")));
+        Assert.Matches(
+            """^{"offset":3,"time":"[^"]+","type":"","data":"three"}$""",
+            Assert.Single(await cluster.PrintedAsync("topic", "read", "news", "--from", "3", "--json"))
+        );
 
         Assert.Equal(3, (await cluster.PrintedAsync("topic", "read", "news", "--as", "mailer")).Count);
         Assert.Empty(await cluster.PrintedAsync("topic", "read", "news", "--as", "mailer"));
@@ -46,12 +55,20 @@ public sealed class TopicTests
         Assert.Equal(["replicas leave out 2"], await cluster.PrintedAsync("topic", "skip", "news", "2"));
 
         var shown = await cluster.PrintedAsync("topic", "set", "news", "--max-age", "7d", "--max-messages", "1");
-        Assert.Equal(["max messages: 1", "max bytes: none", "max age: 7 days", "reader mailer: goes on with 4"], shown.TakeLast(4));
-        (await cluster.OrdoAsync("topic", "read", "news", "--from", "1")).SaysOnly(1, "no longer has these messages", "from offset 3");
+        Assert.Equal(
+            ["max messages: 1", "max bytes: none", "max age: 7 days", "reader mailer: goes on with 4"],
+            shown.TakeLast(4)
+        );
+        (await cluster.OrdoAsync("topic", "read", "news", "--from", "1")).SaysOnly(
+            1,
+            "no longer has these messages",
+            "from offset 3"
+        );
         Assert.Equal(["forgot mailer"], await cluster.PrintedAsync("topic", "move", "news", "mailer", "0"));
         Assert.Equal(["removed news"], await cluster.PrintedAsync("topic", "rm", "news", "--yes"));
         Assert.Equal(["name  first  last  bytes"], await cluster.PrintedAsync("topic", "ls"));
     }
 
-    private static RunningProgram Start(UpCluster cluster, params string[] arguments) => RunningProgram.Start(cluster.Folder, Repository.Ordo, arguments, cluster.Environment);
+    private static RunningProgram Start(UpCluster cluster, params string[] arguments) =>
+        RunningProgram.Start(cluster.Folder, Repository.Ordo, arguments, cluster.Environment);
 }

@@ -27,10 +27,15 @@ public sealed class WatchTests
         await Until.TrueAsync("it has an id", () => watch.Output.Count > 0);
         var member = Read(watch.Output[0]).GetProperty("member").GetString();
         cluster.KillMember(cluster.Members.Single(each => each.Address == member).Id);
-        await Until.TrueAsync("another member gives ids", () => Read(watch.Output[^1]).GetProperty("member").GetString() != member);
+        await Until.TrueAsync("another member gives ids", () =>
+            Read(watch.Output[^1]).GetProperty("member").GetString() != member
+        );
         Assert.Equal(0, await watch.StopAsync());
 
-        Assert.Equal(Enumerable.Range(1, watch.Output.Count), watch.Output.Select(line => Read(line).GetProperty("first").GetInt32()));
+        Assert.Equal(
+            Enumerable.Range(1, watch.Output.Count),
+            watch.Output.Select(line => Read(line).GetProperty("first").GetInt32())
+        );
         Assert.Matches(" [1-9][0-9]* reconnects?$", Assert.Single(watch.Errors)); // One, and more when the machine is too busy for the next member to answer in time.
     }
 
@@ -39,9 +44,17 @@ public sealed class WatchTests
     {
         Prerequisite.RequirePrograms("script");
         await using var cluster = await UpCluster.StartAsync(1);
-        var typed = $"stty cols 80; exec {Repository.Ordo} next invoices --watch --interval 0.05 --server {cluster.Member(1).Address}";
-        await using var terminal = RunningProgram.Start(cluster.Folder, "/usr/bin/script", ["-qec", typed, "/dev/null"]);
-        await terminal.LineAsync(line => line.Contains($"/s · last 3 · ", StringComparison.Ordinal) && line.Contains(cluster.Member(1).Address, StringComparison.Ordinal));
+        var typed =
+            $"stty cols 80; exec {Repository.Ordo} next invoices --watch --interval 0.05 --server {cluster.Member(1).Address}";
+        await using var terminal = RunningProgram.Start(
+            cluster.Folder,
+            "/usr/bin/script",
+            ["-qec", typed, "/dev/null"]
+        );
+        await terminal.LineAsync(line =>
+            line.Contains($"/s · last 3 · ", StringComparison.Ordinal)
+            && line.Contains(cluster.Member(1).Address, StringComparison.Ordinal)
+        );
     }
 
     [Theory]
@@ -49,17 +62,35 @@ public sealed class WatchTests
     [InlineData("--interval is for --watch", "--interval", "1")]
     [InlineData("--interval must be 0 to 3600 seconds, not '-1'", "--watch", "--interval", "-1")]
     public async Task A_call_that_makes_no_sense_is_one_line(string words, params string[] options) =>
-        (await RunningProgram.RunOrdoAsync(Path.GetTempPath(), ["next", "invoices", .. options])).SaysOnly(2, "ordo: ", words);
+        (await RunningProgram.RunOrdoAsync(Path.GetTempPath(), ["next", "invoices", .. options])).SaysOnly(
+            2,
+            "ordo: ",
+            words
+        );
 
     [Fact]
     public async Task Without_a_cluster_it_ends_as_next_does()
     {
         var port = FreePorts.Tcp();
-        (await RunningProgram.RunOrdoAsync(Path.GetTempPath(), "next", "invoices", "--watch", "--server", $"127.0.0.1:{port}")).SaysOnly(1, $"127.0.0.1:{port}", "ordo up");
+        (
+            await RunningProgram.RunOrdoAsync(
+                Path.GetTempPath(),
+                "next",
+                "invoices",
+                "--watch",
+                "--server",
+                $"127.0.0.1:{port}"
+            )
+        ).SaysOnly(1, $"127.0.0.1:{port}", "ordo up");
     }
 
     private static RunningProgram Watch(UpCluster cluster, params string[] options) =>
-        RunningProgram.Start(cluster.Folder, Repository.Ordo, ["next", "invoices", "--watch", .. options], cluster.Environment);
+        RunningProgram.Start(
+            cluster.Folder,
+            Repository.Ordo,
+            ["next", "invoices", "--watch", .. options],
+            cluster.Environment
+        );
 
     private static JsonElement Read(string line) => JsonDocument.Parse(line).RootElement;
 }

@@ -5,7 +5,9 @@ using Ordo.Olympics.Machine;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>Who leads, and what time it is then: in worlds where any server dies at any message, and some clocks lie.</summary>
+/// <summary>
+/// Who leads, and what time it is then: in worlds where any server dies at any message, and some clocks lie.
+/// </summary>
 public sealed class ElectionAndClockTests
 {
     private const double Span = 10;
@@ -54,7 +56,15 @@ public sealed class ElectionAndClockTests
         {
             (_seed, _random) = (seed, new SeededRandom(seed));
             var count = 3 + _random.Below(4);
-            _servers.AddRange(Enumerable.Range(0, count).Select(port => new Server($"a:{port}", _random.Below(5), new GamesClock(new FakeTimeProvider(), _random.Below((int)Span)))));
+            _servers.AddRange(
+                Enumerable
+                    .Range(0, count)
+                    .Select(port => new Server(
+                        $"a:{port}",
+                        _random.Below(5),
+                        new GamesClock(new FakeTimeProvider(), _random.Below((int)Span))
+                    ))
+            );
             _liar = _random.Chance(0.5) ? _servers[_random.Below(count)].Address : "";
         }
 
@@ -125,14 +135,34 @@ public sealed class ElectionAndClockTests
         private void Send(Server from, IReadOnlyList<Candidate> message)
         {
             var ring = from.Known.Ring.Select(server => server.Address).ToList();
-            _messages.Add((RingElection.Behind(from.Address, ring).First(next => _servers.Single(server => server.Address == next).IsAlive), message));
+            _messages.Add(
+                (
+                    RingElection
+                        .Behind(from.Address, ring)
+                        .First(next => _servers.Single(server => server.Address == next).IsAlive),
+                    message
+                )
+            );
         }
 
         private void SetClocks(Server leader, int second)
         {
             var offset = leader.Clock.Offset;
-            Server[] heard = [leader, .. _servers.Where(server => server.IsAlive && server != leader && (second >= QuietFrom || _random.Chance(0.9)))];
-            var average = BerkeleyClocks.Average([.. heard.Select(server => server.Clock.Report(offset) + (server.Address == _liar && server != leader ? 1e6 : 0))], Span);
+            Server[] heard =
+            [
+                leader,
+                .. _servers.Where(server =>
+                    server.IsAlive && server != leader && (second >= QuietFrom || _random.Chance(0.9))
+                ),
+            ];
+            var average = BerkeleyClocks.Average(
+                [
+                    .. heard.Select(server =>
+                        server.Clock.Report(offset) + (server.Address == _liar && server != leader ? 1e6 : 0)
+                    ),
+                ],
+                Span
+            );
             Array.ForEach(heard, server => server.Clock.Adjust(average));
         }
 
@@ -152,10 +182,22 @@ public sealed class ElectionAndClockTests
         {
             var living = _servers.Where(server => server.IsAlive).ToList();
             var leader = living.Select(server => server.Known.Leader).Distinct().ToList();
-            var least = living.OrderBy(server => server.Load).ThenBy(server => server.Address, StringComparer.Ordinal).First();
-            Assert.True(leader is [var one] && one == least.Address, $"seed {_seed}: {string.Join(',', leader)} lead, and not {least.Address}");
-            Assert.True(living.Max(server => server.Clock.Offset) - living.Min(server => server.Clock.Offset) < 0.001, $"seed {_seed}: clocks differ");
-            Assert.True(living.All(server => server.Clock.Offset is >= 0 and < Span), $"seed {_seed}: a liar has moved the clocks");
+            var least = living
+                .OrderBy(server => server.Load)
+                .ThenBy(server => server.Address, StringComparer.Ordinal)
+                .First();
+            Assert.True(
+                leader is [var one] && one == least.Address,
+                $"seed {_seed}: {string.Join(',', leader)} lead, and not {least.Address}"
+            );
+            Assert.True(
+                living.Max(server => server.Clock.Offset) - living.Min(server => server.Clock.Offset) < 0.001,
+                $"seed {_seed}: clocks differ"
+            );
+            Assert.True(
+                living.All(server => server.Clock.Offset is >= 0 and < Span),
+                $"seed {_seed}: a liar has moved the clocks"
+            );
         }
 
         private sealed class Server(string address, int load, GamesClock clock)

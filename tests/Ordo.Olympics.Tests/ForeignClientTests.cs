@@ -2,7 +2,8 @@ namespace Ordo.Olympics.Tests;
 
 /// <summary>Whoever speaks the interface of the specification can use the games.</summary>
 [Tier(TestTier.Integration)]
-public sealed class ForeignClientTests(ForeignClientTests.WithoutRaffle games) : IClassFixture<ForeignClientTests.WithoutRaffle>
+public sealed class ForeignClientTests(ForeignClientTests.WithoutRaffle games)
+    : IClassFixture<ForeignClientTests.WithoutRaffle>
 {
     [Fact]
     public async Task A_client_written_from_the_specification_finds_all_as_it_says()

@@ -13,7 +13,10 @@ public sealed class GuideTests(OneCommand games) : IClassFixture<OneCommand>
         {
             await using var typed = RunningProgram.Shell(games.Folder, games.AtItsPorts(line));
             var code = await typed.ExitAsync();
-            Assert.True(code == 0 && !typed.Output.Any(printed => printed.Contains("failure", StringComparison.Ordinal)), $"{line}: {string.Join('\n', [.. typed.Output, .. typed.Errors])}");
+            Assert.True(
+                code == 0 && !typed.Output.Any(printed => printed.Contains("failure", StringComparison.Ordinal)),
+                $"{line}: {string.Join('\n', [.. typed.Output, .. typed.Errors])}"
+            );
             Assert.NotEmpty(typed.Output);
         }
     }

@@ -17,7 +17,8 @@ public sealed class KillTests(RunningGames games) : IClassFixture<RunningGames>
     [InlineData("frontend 0")]
     [InlineData("frontend 1")]
     [InlineData("database")]
-    public Task The_games_go_on_without_it_and_it_comes_back(string server) => CountWhileAsync(() => KillAndStartAsync(server));
+    public Task The_games_go_on_without_it_and_it_comes_back(string server) =>
+        CountWhileAsync(() => KillAndStartAsync(server));
 
     [Fact]
     public Task Twenty_deaths_of_any_servers_lose_nothing()
@@ -37,10 +38,14 @@ public sealed class KillTests(RunningGames games) : IClassFixture<RunningGames>
     {
         Signals.StopProcess(games.ProcessOf("frontend 0"));
         await Until.TrueAsync("the order goes on without it", async () => await IsOrderedAsync(1));
-        await Until.TrueAsync("its silence is noticed", async () => (await games.AskAsync(games.Dispatcher, "getAllFrontEndServers"))?["servers"]?.AsArray().Count == 1);
+        await Until.TrueAsync("its silence is noticed", async () =>
+            (await games.AskAsync(games.Dispatcher, "getAllFrontEndServers"))?["servers"]?.AsArray().Count == 1
+        );
         Signals.ContinueProcess(games.ProcessOf("frontend 0"));
         await games.AllListedAsync();
-        await Until.TrueAsync("both order requests again", async () => await IsOrderedAsync(0) && await IsOrderedAsync(1));
+        await Until.TrueAsync("both order requests again", async () =>
+            await IsOrderedAsync(0) && await IsOrderedAsync(1)
+        );
     }
 
     [Fact]
@@ -49,15 +54,20 @@ public sealed class KillTests(RunningGames games) : IClassFixture<RunningGames>
         var heard = new ConcurrentQueue<string>();
         await using var listener = new ServerPorts();
         listener.ListenWeb(IPEndPoint.Parse($"127.0.0.1:{FreePorts.Tcp()}"));
-        listener.Map(app => app.Run(context =>
-        {
-            heard.Enqueue(string.Join('/', context.Request.Path.Value!.Split('/')[1..5]));
-            return Task.CompletedTask;
-        }));
+        listener.Map(app =>
+            app.Run(context =>
+            {
+                heard.Enqueue(string.Join('/', context.Request.Path.Value!.Split('/')[1..5]));
+                return Task.CompletedTask;
+            })
+        );
         await listener.StartAsync(TestContext.Current.CancellationToken);
         await games.AskAsync(games.FrontEnds[0], $"registerClient/127.0.0.1:{listener.Port}/Luge");
         await games.KillAsync("frontend 0");
-        await Until.TrueAsync("a score is set", async () => $"{(await games.AskAsync(games.FrontEnds[1], $"setScore/Luge/4/5/{RunningGames.Secret}"))?["response"]}" == "success");
+        await Until.TrueAsync("a score is set", async () =>
+            $"{(await games.AskAsync(games.FrontEnds[1], $"setScore/Luge/4/5/{RunningGames.Secret}"))?["response"]}"
+            == "success"
+        );
         await Until.TrueAsync("it is told", () => heard.Contains("pushUpdate/Luge/4/5"));
         await games.StartAgainAsync("frontend 0");
         await games.AllListedAsync();
@@ -78,7 +88,8 @@ public sealed class KillTests(RunningGames games) : IClassFixture<RunningGames>
 
         return false;
 
-        async Task<long?> CountAsync() => (long?)(await games.AskAsync(games.FrontEnds[frontEnd], "watch/x"))?["picture"]?["orders"]?[0]?["count"];
+        async Task<long?> CountAsync() =>
+            (long?)(await games.AskAsync(games.FrontEnds[frontEnd], "watch/x"))?["picture"]?["orders"]?[0]?["count"];
     }
 
     private async Task KillAndStartAsync(string server)
@@ -92,24 +103,50 @@ public sealed class KillTests(RunningGames games) : IClassFixture<RunningGames>
     private async Task CountWhileAsync(Func<Task> happens)
     {
         var before = -1;
-        await Until.TrueAsync("the database answers", async () => (before = await TallyAsync(games.Database, "query_medal_tally_by_team/Gaul")) >= 0);
+        await Until.TrueAsync("the database answers", async () =>
+            (before = await TallyAsync(games.Database, "query_medal_tally_by_team/Gaul")) >= 0
+        );
         var (sure, unsure) = (0, 0);
         var happening = happens();
-        await Task.WhenAll(Enumerable.Range(0, Callers).Select(async _ =>
-        {
-            await using var cacofonix = new GamesClient(games.Dispatcher, TextWriter.Null);
-            while (!happening.IsCompleted)
-            {
-                var answer = await cacofonix.AskAsync(mayRepeat: false, TestContext.Current.CancellationToken, "incrementMedalTally", "Gaul", "Gold", RunningGames.Secret);
-                _ = $"{answer?["response"]}" == "success" ? Interlocked.Increment(ref sure) : Interlocked.Increment(ref unsure);
-            }
-        }));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, Callers)
+                .Select(async _ =>
+                {
+                    await using var cacofonix = new GamesClient(games.Dispatcher, TextWriter.Null);
+                    while (!happening.IsCompleted)
+                    {
+                        var answer = await cacofonix.AskAsync(
+                            mayRepeat: false,
+                            TestContext.Current.CancellationToken,
+                            "incrementMedalTally",
+                            "Gaul",
+                            "Gold",
+                            RunningGames.Secret
+                        );
+                        _ =
+                            $"{answer?["response"]}" == "success"
+                                ? Interlocked.Increment(ref sure)
+                                : Interlocked.Increment(ref unsure);
+                    }
+                })
+        );
         await happening;
         Assert.NotEqual(0, sure);
-        var tallies = games.FrontEnds.Select(server => (server, "getMedalTally/Gaul")).Append((games.Database, "query_medal_tally_by_team/Gaul"));
-        await Until.TrueAsync("every server has the same medals", async () => (await Task.WhenAll(tallies.Select(server => TallyAsync(server.Item1, server.Item2)))).Distinct().Count() == 1);
-        Assert.InRange(await TallyAsync(games.Database, "query_medal_tally_by_team/Gaul") - before, sure, sure + unsure);
+        var tallies = games
+            .FrontEnds.Select(server => (server, "getMedalTally/Gaul"))
+            .Append((games.Database, "query_medal_tally_by_team/Gaul"));
+        await Until.TrueAsync("every server has the same medals", async () =>
+            (await Task.WhenAll(tallies.Select(server => TallyAsync(server.Item1, server.Item2)))).Distinct().Count()
+            == 1
+        );
+        Assert.InRange(
+            await TallyAsync(games.Database, "query_medal_tally_by_team/Gaul") - before,
+            sure,
+            sure + unsure
+        );
     }
 
-    private async Task<int> TallyAsync(string server, string request) => (int?)(await games.AskAsync(server, request))?["medals"]?["Gold"] ?? -1;
+    private async Task<int> TallyAsync(string server, string request) =>
+        (int?)(await games.AskAsync(server, request))?["medals"]?["Gold"] ?? -1;
 }

@@ -15,7 +15,17 @@ public sealed class OneCommand : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _up = RunningProgram.Ordo(Folder, "olympics", "up", "--disp_port", $"{_first}", "--db_port", $"{_first + 1}", "--fes_port", $"{_first + 2}");
+        _up = RunningProgram.Ordo(
+            Folder,
+            "olympics",
+            "up",
+            "--disp_port",
+            $"{_first}",
+            "--db_port",
+            $"{_first + 1}",
+            "--fes_port",
+            $"{_first + 2}"
+        );
         await _up.LineAsync(line => line == "Press CTRL+C to exit");
     }
 
@@ -30,11 +40,12 @@ public sealed class OneCommand : IAsyncLifetime
     public string FrontEnd(int number) => $"127.0.0.1:{_first + 2 + number}";
 
     /// <summary>A line that is meant for the standard ports.</summary>
-    public string AtItsPorts(string line) => line
-        .Replace(":9000", $":{_first}", StringComparison.Ordinal)
-        .Replace(":10000", $":{_first + 2}", StringComparison.Ordinal)
-        .Replace(":10001", $":{_first + 3}", StringComparison.Ordinal)
-        .Replace("olympics client", $"olympics client --dispatcher_port {_first}", StringComparison.Ordinal);
+    public string AtItsPorts(string line) =>
+        line.Replace(":9000", $":{_first}", StringComparison.Ordinal)
+            .Replace(":10000", $":{_first + 2}", StringComparison.Ordinal)
+            .Replace(":10001", $":{_first + 3}", StringComparison.Ordinal)
+            .Replace("olympics client", $"olympics client --dispatcher_port {_first}", StringComparison.Ordinal);
 
-    public Task<JsonObject?> AskAsync(int frontEnd, string request) => _peers.AskAsync(FrontEnd(frontEnd), request, TestContext.Current.CancellationToken);
+    public Task<JsonObject?> AskAsync(int frontEnd, string request) =>
+        _peers.AskAsync(FrontEnd(frontEnd), request, TestContext.Current.CancellationToken);
 }

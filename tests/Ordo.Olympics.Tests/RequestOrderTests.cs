@@ -3,7 +3,9 @@ using Ordo.Olympics.Machine;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>Front-ends that take requests over channels of any speed, and hear late of each other's coming and going.</summary>
+/// <summary>
+/// Front-ends that take requests over channels of any speed, and hear late of each other's coming and going.
+/// </summary>
 public sealed class RequestOrderTests
 {
     [Fact]
@@ -60,9 +62,7 @@ public sealed class RequestOrderTests
                 _living.ToList().ForEach(frontEnd => Follow(frontEnd, _changes.Count));
                 foreach (var (from, to) in _channels.Keys.ToList())
                 {
-                    while (Move(from, to))
-                    {
-                    }
+                    while (Move(from, to)) { }
                 }
             }
 
@@ -96,7 +96,9 @@ public sealed class RequestOrderTests
                     var count = 1 + _random.Below(3);
                     if (any.Order.Submit(count) is { } stamp)
                     {
-                        any.Taken.AddRange(Enumerable.Range(0, count).Select(next => stamp with { Time = stamp.Time + next }));
+                        any.Taken.AddRange(
+                            Enumerable.Range(0, count).Select(next => stamp with { Time = stamp.Time + next })
+                        );
                     }
 
                     Take(any, acknowledges: false);
@@ -160,7 +162,15 @@ public sealed class RequestOrderTests
             }
 
             var isIn = frontEnd.Group.Living.ContainsValue(frontEnd.Run);
-            if (!isIn && (joined || _changes.Take(frontEnd.Applied).Any(change => change is GroupChange.Join(_, var run, _) && run == frontEnd.Run)))
+            if (
+                !isIn
+                && (
+                    joined
+                    || _changes
+                        .Take(frontEnd.Applied)
+                        .Any(change => change is GroupChange.Join(_, var run, _) && run == frontEnd.Run)
+                )
+            )
             {
                 Kill(frontEnd); // It is out, and comes again as another run.
                 return;
@@ -172,7 +182,11 @@ public sealed class RequestOrderTests
 
         private bool Move(long from, long to)
         {
-            if (_living.Find(frontEnd => frontEnd.Run == to) is not { } receiver || !_channels.TryGetValue((from, to), out var channel) || !channel.TryDequeue(out var message))
+            if (
+                _living.Find(frontEnd => frontEnd.Run == to) is not { } receiver
+                || !_channels.TryGetValue((from, to), out var channel)
+                || !channel.TryDequeue(out var message)
+            )
             {
                 return false;
             }
@@ -215,12 +229,33 @@ public sealed class RequestOrderTests
             var delivered = _all.SelectMany(frontEnd => frontEnd.Log.Values).ToHashSet();
             foreach (var frontEnd in _living)
             {
-                Assert.True(frontEnd.Order.Raffle is not null, $"seed {seed}: run {frontEnd.Run} never learnt what was before it");
-                Assert.True(frontEnd.Order.Raffle.Count == _living[0].Order.Raffle!.Count, $"seed {seed}: counts {string.Join(' ', _living.Select(each => each.Order.Raffle?.Count))}");
-                Assert.True(frontEnd.Order.Raffle.Entries.SequenceEqual(_living[0].Order.Raffle!.Entries), $"seed {seed}: other entries");
-                Assert.True(frontEnd.Log.All(own => !_living[0].Log.TryGetValue(own.Key, out var stamp) || stamp == own.Value), $"seed {seed}: another order");
-                Assert.True(frontEnd.Log.OrderBy(own => own.Key).Select(own => own.Value).SequenceEqual(frontEnd.Log.Values.Order()), $"seed {seed}: not in the order of the stamps");
-                Assert.True(frontEnd.Taken.All(delivered.Contains), $"seed {seed}: a request of run {frontEnd.Run} is lost");
+                Assert.True(
+                    frontEnd.Order.Raffle is not null,
+                    $"seed {seed}: run {frontEnd.Run} never learnt what was before it"
+                );
+                Assert.True(
+                    frontEnd.Order.Raffle.Count == _living[0].Order.Raffle!.Count,
+                    $"seed {seed}: counts {string.Join(' ', _living.Select(each => each.Order.Raffle?.Count))}"
+                );
+                Assert.True(
+                    frontEnd.Order.Raffle.Entries.SequenceEqual(_living[0].Order.Raffle!.Entries),
+                    $"seed {seed}: other entries"
+                );
+                Assert.True(
+                    frontEnd.Log.All(own => !_living[0].Log.TryGetValue(own.Key, out var stamp) || stamp == own.Value),
+                    $"seed {seed}: another order"
+                );
+                Assert.True(
+                    frontEnd
+                        .Log.OrderBy(own => own.Key)
+                        .Select(own => own.Value)
+                        .SequenceEqual(frontEnd.Log.Values.Order()),
+                    $"seed {seed}: not in the order of the stamps"
+                );
+                Assert.True(
+                    frontEnd.Taken.All(delivered.Contains),
+                    $"seed {seed}: a request of run {frontEnd.Run} is lost"
+                );
             }
         }
     }

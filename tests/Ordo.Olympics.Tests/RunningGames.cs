@@ -19,9 +19,11 @@ public class RunningGames : IAsyncLifetime
 
     public string Database => $"127.0.0.1:{_first + 1}";
 
-    public IReadOnlyList<string> FrontEnds => [.. Enumerable.Range(_first + 2, Count).Select(port => $"127.0.0.1:{port}")];
+    public IReadOnlyList<string> FrontEnds =>
+        [.. Enumerable.Range(_first + 2, Count).Select(port => $"127.0.0.1:{port}")];
 
-    public IReadOnlyList<string> Names => ["dispatcher", .. Enumerable.Range(0, Count).Select(number => $"frontend {number}"), "database"];
+    public IReadOnlyList<string> Names =>
+        ["dispatcher", .. Enumerable.Range(0, Count).Select(number => $"frontend {number}"), "database"];
 
     protected virtual int Count => 2;
 
@@ -53,13 +55,32 @@ public class RunningGames : IAsyncLifetime
         await ThereAsync(_servers[name]);
     }
 
-    public Task<JsonObject?> AskAsync(string server, string request) => _peers.AskAsync(server, request, TestContext.Current.CancellationToken);
+    public Task<JsonObject?> AskAsync(string server, string request) =>
+        _peers.AskAsync(server, request, TestContext.Current.CancellationToken);
 
-    public Task AllListedAsync() => Until.TrueAsync("all servers are listed", async () => (await AskAsync(Dispatcher, "getAllServers"))?["servers"]?.AsArray().Count == Count + 1);
+    public Task AllListedAsync() =>
+        Until.TrueAsync("all servers are listed", async () =>
+            (await AskAsync(Dispatcher, "getAllServers"))?["servers"]?.AsArray().Count == Count + 1
+        );
 
-    private static Task ThereAsync(RunningProgram server) => server.LineAsync(line => line.StartsWith("Starting", StringComparison.Ordinal));
+    private static Task ThereAsync(RunningProgram server) =>
+        server.LineAsync(line => line.StartsWith("Starting", StringComparison.Ordinal));
 
-    private void Start(string name) => _servers[name] = RunningProgram.Ordo(
-        _folder.Path,
-        ["olympics", .. name.Split(' '), "--disp_port", $"{_first}", "--db_port", $"{_first + 1}", "--fes_port", $"{_first + 2}", "--n_servers", $"{Count}", .. Options]);
+    private void Start(string name) =>
+        _servers[name] = RunningProgram.Ordo(
+            _folder.Path,
+            [
+                "olympics",
+                .. name.Split(' '),
+                "--disp_port",
+                $"{_first}",
+                "--db_port",
+                $"{_first + 1}",
+                "--fes_port",
+                $"{_first + 2}",
+                "--n_servers",
+                $"{Count}",
+                .. Options,
+            ]
+        );
 }

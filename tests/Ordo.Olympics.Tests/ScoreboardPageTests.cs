@@ -6,7 +6,9 @@ namespace Ordo.Olympics.Tests;
 
 /// <summary>The pages as Chromium shows them, of servers that one command has started.</summary>
 [Tier(TestTier.Integration)]
-public sealed class ScoreboardPageTests(Chromium chromium, OneCommand games) : IClassFixture<Chromium>, IClassFixture<OneCommand>
+public sealed class ScoreboardPageTests(Chromium chromium, OneCommand games)
+    : IClassFixture<Chromium>,
+        IClassFixture<OneCommand>
 {
     [Fact]
     public async Task The_page_goes_on_when_its_own_server_is_killed_from_it()
@@ -16,7 +18,9 @@ public sealed class ScoreboardPageTests(Chromium chromium, OneCommand games) : I
         await Expect(page.Locator("#state")).ToHaveTextAsync($"live from {games.FrontEnd(0)}");
         await page.GetByRole(AriaRole.Button, new() { Name = "Kill Front-end 0" }).ClickAsync();
         await Expect(page.Locator("#state")).ToHaveTextAsync($"live from {games.FrontEnd(1)}");
-        await Until.TrueAsync("a score is set", async () => $"{(await games.AskAsync(1, $"setScore/Luge/3/4711/{RunningGames.Secret}"))?["response"]}" == "success");
+        await Until.TrueAsync("a score is set", async () =>
+            $"{(await games.AskAsync(1, $"setScore/Luge/3/4711/{RunningGames.Secret}"))?["response"]}" == "success"
+        );
         await Expect(page.Locator("#scores")).ToContainTextAsync("4711");
         await page.GetByRole(AriaRole.Button, new() { Name = "Start Front-end 0" }).ClickAsync();
         await Expect(page.GetByRole(AriaRole.Button, new() { Name = "Kill Front-end 0" })).ToBeVisibleAsync();
@@ -52,7 +56,10 @@ public sealed class ScoreboardPageTests(Chromium chromium, OneCommand games) : I
         await page.GetByRole(AriaRole.Button, new() { Name = "Send requests" }).ClickAsync();
         await Expect(page.Locator("#order-0 li")).ToHaveCountAsync(40);
         await page.GetByRole(AriaRole.Button, new() { Name = "Send requests" }).ClickAsync();
-        await Until.TrueAsync("both orders have all requests", async () => await page.Locator("#order-0 .count").InnerTextAsync() == $"{await page.Locator("#order-1 .count").InnerTextAsync()}, by which the raffle goes");
+        await Until.TrueAsync("both orders have all requests", async () =>
+            await page.Locator("#order-0 .count").InnerTextAsync()
+            == $"{await page.Locator("#order-1 .count").InnerTextAsync()}, by which the raffle goes"
+        );
         complaints.None();
     }
 
@@ -62,7 +69,10 @@ public sealed class ScoreboardPageTests(Chromium chromium, OneCommand games) : I
     public async Task Only_a_page_of_the_games_may_kill_a_server(string origin)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        using var request = new HttpRequestMessage(HttpMethod.Post, $"http://{games.FrontEnd(0)}/server/kill/{games.FrontEnd(1)}");
+        using var request = new HttpRequestMessage(
+            HttpMethod.Post,
+            $"http://{games.FrontEnd(0)}/server/kill/{games.FrontEnd(1)}"
+        );
         request.Headers.Add("Origin", origin);
         using var answer = await http.SendAsync(request, TestContext.Current.CancellationToken);
         Assert.Equal(403, (int)answer.StatusCode);

@@ -34,16 +34,27 @@ public sealed class ScoresTests : IAsyncLifetime
     [Fact]
     public async Task Files_are_taken_in_once_and_written_whenever_something_changes()
     {
-        var (curling, luge) = (Path.Combine(_folder.Path, "Stone Curling_score.json"), Path.Combine(_folder.Path, "Luge_score.json"));
+        var (curling, luge) = (
+            Path.Combine(_folder.Path, "Stone Curling_score.json"),
+            Path.Combine(_folder.Path, "Luge_score.json")
+        );
         await File.WriteAllTextAsync(curling, Curling, Cancellation);
         await SetAsync("Luge", 1);
         await File.WriteAllTextAsync(luge, Curling, Cancellation); // Older than what is known.
         var files = new ScoreFiles(_folder.Path, _board);
         await files.ReadAsync(Cancellation);
-        Assert.Equal((7, 1), (_board.Read(state => state.Rows["Stone Curling"]["Gaul"].Value), _board.Read(state => state.Rows["Luge"]["Gaul"].Value)));
+        Assert.Equal(
+            (7, 1),
+            (
+                _board.Read(state => state.Rows["Stone Curling"]["Gaul"].Value),
+                _board.Read(state => state.Rows["Luge"]["Gaul"].Value)
+            )
+        );
         using var stop = new CancellationTokenSource();
         var writing = files.WriteAsync(stop.Token);
-        await Until.TrueAsync("the newer score is written", () => File.ReadAllText(luge) == """[{"Gaul":1,"Rome":1},{"Gaul":"5.0","Rome":"5.0"}]""");
+        await Until.TrueAsync("the newer score is written", () =>
+            File.ReadAllText(luge) == """[{"Gaul":1,"Rome":1},{"Gaul":"5.0","Rome":"5.0"}]"""
+        );
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => writing);
         Assert.Equal(Curling, await File.ReadAllTextAsync(curling, Cancellation));
@@ -56,7 +67,9 @@ public sealed class ScoresTests : IAsyncLifetime
     public async Task A_file_that_is_none_is_refused_by_its_name(string text)
     {
         await File.WriteAllTextAsync(Path.Combine(_folder.Path, "Luge_score.json"), text, Cancellation);
-        var refusal = await Assert.ThrowsAsync<CommandException>(() => new ScoreFiles(_folder.Path, _board).ReadAsync(Cancellation));
+        var refusal = await Assert.ThrowsAsync<CommandException>(() =>
+            new ScoreFiles(_folder.Path, _board).ReadAsync(Cancellation)
+        );
         Assert.Contains("Luge_score.json", refusal.Message, StringComparison.Ordinal);
     }
 
@@ -76,7 +89,9 @@ public sealed class ScoresTests : IAsyncLifetime
     [Fact]
     public async Task The_raffle_can_go_by_the_order_of_the_cluster()
     {
-        await using var group = await _member.Client.Topic("olympics-requests").JoinAsync<SharedGroup>(cancellationToken: Cancellation);
+        await using var group = await _member
+            .Client.Topic("olympics-requests")
+            .JoinAsync<SharedGroup>(cancellationToken: Cancellation);
         var order = new OrderLoop(3, "", group, followsCluster: true);
         using var stop = new CancellationTokenSource();
         var counting = order.CountAsync(stop.Token);
@@ -90,5 +105,10 @@ public sealed class ScoresTests : IAsyncLifetime
     }
 
     private Task<bool> SetAsync(string game, long score) =>
-        _board.SubmitAsync(new Change(game, new Dictionary<string, Mark> { ["Gaul"] = new(score, "5.0"), ["Rome"] = new(score, "5.0") }));
+        _board.SubmitAsync(
+            new Change(
+                game,
+                new Dictionary<string, Mark> { ["Gaul"] = new(score, "5.0"), ["Rome"] = new(score, "5.0") }
+            )
+        );
 }

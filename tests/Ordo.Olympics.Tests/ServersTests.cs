@@ -16,7 +16,12 @@ public sealed class ServersTests
             {
                 var servers = new Servers();
                 Enumerable.Range(0, frontEnds).ToList().ForEach(port => Beat(servers, port));
-                var loads = Enumerable.Range(0, clients).Select(_ => servers.Apply(new ServerChange.Take())!).CountBy(server => server).Select(load => load.Value).ToList();
+                var loads = Enumerable
+                    .Range(0, clients)
+                    .Select(_ => servers.Apply(new ServerChange.Take())!)
+                    .CountBy(server => server)
+                    .Select(load => load.Value)
+                    .ToList();
                 Assert.True(clients < frontEnds || loads.Count == frontEnds);
                 Assert.InRange(loads.Max() - loads.Min(), 0, 1);
             }
@@ -38,11 +43,17 @@ public sealed class ServersTests
     {
         Beat(_servers, 1);
         Beat(_servers, 2);
-        Assert.Equal(["a:1", "a:2", "a:1"], Enumerable.Range(0, 3).Select(_ => _servers.Apply(new ServerChange.Take())));
+        Assert.Equal(
+            ["a:1", "a:2", "a:1"],
+            Enumerable.Range(0, 3).Select(_ => _servers.Apply(new ServerChange.Take()))
+        );
         Beat(_servers, 1);
         Assert.Equal("a:2", _servers.Apply(new ServerChange.Take()));
         Beat(_servers, 2, run: 2);
-        Assert.Equal(["a:2", "a:2", "a:1"], Enumerable.Range(0, 3).Select(_ => _servers.Apply(new ServerChange.Take())));
+        Assert.Equal(
+            ["a:2", "a:2", "a:1"],
+            Enumerable.Range(0, 3).Select(_ => _servers.Apply(new ServerChange.Take()))
+        );
     }
 
     [Fact]
@@ -97,7 +108,8 @@ public sealed class ServersTests
         Assert.Null(_servers.Apply(new ServerChange.Lock()));
     }
 
-    private static string? Beat(Servers servers, int port, long run = 1) => servers.Apply(new ServerChange.Beat(new ServerEntry($"a:{port}", Tier.FrontEnd, run, 0)));
+    private static string? Beat(Servers servers, int port, long run = 1) =>
+        servers.Apply(new ServerChange.Beat(new ServerEntry($"a:{port}", Tier.FrontEnd, run, 0)));
 
     private int Tick(Watch watch)
     {

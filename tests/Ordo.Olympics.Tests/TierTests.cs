@@ -11,7 +11,9 @@ using Ordo.Testing;
 
 namespace Ordo.Olympics.Tests;
 
-/// <summary>Two front-ends, the database and the dispatcher as their clients see them, over HTTP (specs/s10 §3-6).</summary>
+/// <summary>
+/// Two front-ends, the database and the dispatcher as their clients see them, over HTTP (specs/s10 §3-6).
+/// </summary>
 public sealed class TierTests : IAsyncLifetime
 {
     private const string Secret = "3f7ec58a7fb3617730d1d458de624044";
@@ -38,13 +40,27 @@ public sealed class TierTests : IAsyncLifetime
             var board = await JoinAsync(member.Client);
             var pushes = new Pushes(registry, board, () => _frontEnds, _peers);
             _ = pushes.RunAsync(_stop.Token);
-            await StartAsync(address, Tiers.FrontEnd(GamesOf(board), new GamesClock(TimeProvider.System, 0), registry, pushes, new OrderLoop(place, address, group)));
+            await StartAsync(
+                address,
+                Tiers.FrontEnd(
+                    GamesOf(board),
+                    new GamesClock(TimeProvider.System, 0),
+                    registry,
+                    pushes,
+                    new OrderLoop(place, address, group)
+                )
+            );
             _frontEnds.Add(address);
         }
 
         _database = await StartAsync(NewAddress(), Tiers.Database(GamesOf(await JoinAsync(member.Client))));
         _dispatcher = NewAddress();
-        await StartAsync(_dispatcher, Tiers.Dispatcher(await RegisterAsync(member.Client, _dispatcher, Tier.Dispatcher), async server => await _peers.AskAsync(server, "ping") is not null));
+        await StartAsync(
+            _dispatcher,
+            Tiers.Dispatcher(await RegisterAsync(member.Client, _dispatcher, Tier.Dispatcher), async server =>
+                await _peers.AskAsync(server, "ping") is not null
+            )
+        );
     }
 
     public async ValueTask DisposeAsync()
@@ -64,13 +80,19 @@ public sealed class TierTests : IAsyncLifetime
     public async Task What_was_never_changed_is_nought()
     {
         var answer = await AskAsync(_frontEnds[0], "getMedalTally/Rome");
-        Assert.Equal("""{"response":"success","medals":{"Bronze":0,"Silver":0,"Gold":0},"time":{"Bronze":0,"Silver":0,"Gold":0}}""", answer.ToJsonString());
+        Assert.Equal(
+            """{"response":"success","medals":{"Bronze":0,"Silver":0,"Gold":0},"time":{"Bronze":0,"Silver":0,"Gold":0}}""",
+            answer.ToJsonString()
+        );
     }
 
     [Fact]
     public async Task A_score_is_there_once_it_is_set()
     {
-        Assert.Equal("""{"response":"success"}""", (await AskAsync(_frontEnds[0], $"/setScore/Stone%20Curling/3/7/{Secret}/")).ToJsonString());
+        Assert.Equal(
+            """{"response":"success"}""",
+            (await AskAsync(_frontEnds[0], $"/setScore/Stone%20Curling/3/7/{Secret}/")).ToJsonString()
+        );
         var answer = await AskAsync(_frontEnds[0], "getScore/Stone%20Curling");
         Assert.Equal("""{"Gaul":7,"Rome":3}""", answer["scores"]!.ToJsonString());
         Assert.Matches("^[0-9]{10}\\.[0-9]{6}$", (string)answer["time"]!["Gaul"]!);
@@ -79,7 +101,11 @@ public sealed class TierTests : IAsyncLifetime
     [Fact]
     public async Task A_thousand_increments_at_once_are_a_thousand_medals()
     {
-        await Task.WhenAll(Enumerable.Range(0, 1000).Select(number => AskAsync(_frontEnds[number % 2], $"incrementMedalTally/Gaul/gold/{Secret}")));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 1000)
+                .Select(number => AskAsync(_frontEnds[number % 2], $"incrementMedalTally/Gaul/gold/{Secret}"))
+        );
         await AskAsync(_database, $"increment_medal_tally/Gaul/Gold/{Secret}/1795173585.5");
         var answer = await AskAsync(_database, "query_medal_tally_by_team/Gaul");
         Assert.Equal((1001, "1795173585.500000"), ((int)answer["medals"]!["Gold"]!, (string)answer["time"]!["Gold"]!));
@@ -123,13 +149,17 @@ public sealed class TierTests : IAsyncLifetime
     public async Task The_dispatcher_gives_clients_to_front_ends_in_turn_and_takes_them_back()
     {
         Assert.Equal(_frontEnds.Order(), new[] { await ServerAsync(), await ServerAsync() }.Order());
-        Assert.Equal("success", (string)(await AskAsync(_dispatcher, $"releaseServer/http://{_frontEnds[1]}"))["response"]!);
+        Assert.Equal(
+            "success",
+            (string)(await AskAsync(_dispatcher, $"releaseServer/http://{_frontEnds[1]}"))["response"]!
+        );
         Assert.Equal(_frontEnds[1], await ServerAsync());
     }
 
     private static string NewAddress() => $"127.0.0.1:{FreePorts.Tcp()}";
 
-    private Games GamesOf(IReplica<Scoreboard> board) => new(board, new Copy(board, pullEvery: null, TimeProvider.System), Secret, _time);
+    private Games GamesOf(IReplica<Scoreboard> board) =>
+        new(board, new Copy(board, pullEvery: null, TimeProvider.System), Secret, _time);
 
     private async Task<IReplica<Scoreboard>> JoinAsync(IOrdoClient client)
     {
@@ -150,7 +180,14 @@ public sealed class TierTests : IAsyncLifetime
     private async Task<string> ServerAsync() => (string)(await AskAsync(_dispatcher, "getServer"))["server"]!;
 
     private async Task<JsonObject> AskAsync(string server, string request) =>
-        JsonNode.Parse(await _http.GetStringAsync(new Uri($"http://{server}/{request.TrimStart('/')}"), TestContext.Current.CancellationToken))!.AsObject();
+        JsonNode
+            .Parse(
+                await _http.GetStringAsync(
+                    new Uri($"http://{server}/{request.TrimStart('/')}"),
+                    TestContext.Current.CancellationToken
+                )
+            )!
+            .AsObject();
 
     private async Task<string> StartAsync(string address, Dictionary<(string, int), Method> methods)
     {

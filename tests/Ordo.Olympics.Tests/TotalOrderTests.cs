@@ -53,7 +53,9 @@ public sealed class TotalOrderTests
                         var pid = Any(Living);
                         var count = 1 + _random.Below(3);
                         var stamp = _machines[pid].Submit(count);
-                        _taken.AddRange(Enumerable.Range(0, count).Select(next => stamp with { Time = stamp.Time + next }));
+                        _taken.AddRange(
+                            Enumerable.Range(0, count).Select(next => stamp with { Time = stamp.Time + next })
+                        );
                         Take(pid, acknowledges: false);
                         break;
                     case 6 when _dead.Count < _count - 1 && _random.Chance(0.15):
@@ -76,7 +78,9 @@ public sealed class TotalOrderTests
             Check();
         }
 
-        /// <summary>A front-end ends: of what it has sent each other one gets some beginning, and then sees the channel end.</summary>
+        /// <summary>
+        /// A front-end ends: of what it has sent each other one gets some beginning, and then sees the channel end.
+        /// </summary>
         private void Kill(int pid)
         {
             _dead.Add(pid);
@@ -133,11 +137,20 @@ public sealed class TotalOrderTests
             Assert.True(longest.SequenceEqual(longest.Order()), $"seed {_seed}: not in the order of the stamps");
             foreach (var pid in Enumerable.Range(0, _count))
             {
-                Assert.True(longest.Take(_orders[pid].Count).SequenceEqual(_orders[pid]), $"seed {_seed}: {pid} has another order");
-                Assert.True(_dead.Contains(pid) || _orders[pid].Count == longest.Count, $"seed {_seed}: {pid} lacks some");
+                Assert.True(
+                    longest.Take(_orders[pid].Count).SequenceEqual(_orders[pid]),
+                    $"seed {_seed}: {pid} has another order"
+                );
+                Assert.True(
+                    _dead.Contains(pid) || _orders[pid].Count == longest.Count,
+                    $"seed {_seed}: {pid} lacks some"
+                );
             }
 
-            Assert.True(_taken.Where(stamp => !_dead.Contains(stamp.Pid)).All(longest.Contains), $"seed {_seed}: a request of the living is lost");
+            Assert.True(
+                _taken.Where(stamp => !_dead.Contains(stamp.Pid)).All(longest.Contains),
+                $"seed {_seed}: a request of the living is lost"
+            );
         }
 
         private int Any(IEnumerable<int> of) => of.ElementAt(_random.Below(of.Count()));

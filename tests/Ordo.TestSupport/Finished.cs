@@ -3,7 +3,9 @@ namespace Ordo.TestSupport;
 /// <summary>A program that has ended.</summary>
 public sealed record Finished(int ExitCode, IReadOnlyList<string> Output, IReadOnlyList<string> Errors)
 {
-    /// <summary>Fails unless it ended with this code, no output, and exactly one line on standard error with these words.</summary>
+    /// <summary>
+    /// Fails unless it ended with this code, no output, and exactly one line on standard error with these words.
+    /// </summary>
     public void SaysOnly(int exitCode, params IReadOnlyList<string> words)
     {
         Assert.Equal(exitCode, ExitCode);

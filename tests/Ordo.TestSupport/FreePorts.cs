@@ -4,8 +4,9 @@ using System.Net.Sockets;
 namespace Ordo.TestSupport;
 
 /// <summary>
-/// Ports on which nobody listens, below those that the system gives to outgoing connections. Each is given once: a test program takes them from blocks that are its
-/// own as long as it lives, so that two which run at the same time never meet.
+/// Ports on which nobody listens, below those that the system gives to outgoing connections. Each is given once: a test
+/// program takes them from blocks that are its own as long as it lives, so that two which run at the same time never
+/// meet.
 /// </summary>
 public static class FreePorts
 {
@@ -15,17 +16,26 @@ public static class FreePorts
     /// <summary>Linux gives 32768 and more to outgoing connections (ip_local_port_range).</summary>
     private const int End = 32_500;
 
-    /// <summary>The most ports that one cluster or ring of the tests takes is 120; so 45 test programs have a block at the same time.</summary>
+    /// <summary>
+    /// The most ports that one cluster or ring of the tests takes is 120; so 45 test programs have a block at the same
+    /// time.
+    /// </summary>
     private const int BlockSize = 500;
 
     private const int Blocks = (End - First) / BlockSize;
 
     private static readonly Lock OneAtATime = new();
 
-    /// <summary>A file that is held open says to the others that its block is taken; the system closes it with this process, however that ends.</summary>
+    /// <summary>
+    /// A file that is held open says to the others that its block is taken; the system closes it with this process,
+    /// however that ends.
+    /// </summary>
     private static readonly List<FileStream> Claims = [];
 
-    private static readonly string ClaimFolder = Path.Combine(Path.GetTempPath(), $"ordo-test-ports-{Environment.UserName}");
+    private static readonly string ClaimFolder = Path.Combine(
+        Path.GetTempPath(),
+        $"ordo-test-ports-{Environment.UserName}"
+    );
 
     private static int _next;
     private static int _end;
@@ -41,7 +51,10 @@ public static class FreePorts
     /// <summary>The first of so many ports in a row, at most 500, for listeners of TCP.</summary>
     public static int Range(int count) => Take(count, IsFree);
 
-    /// <summary>The first of some ports in a row, each free together with the one so far below it: for servers with two ports at a fixed distance.</summary>
+    /// <summary>
+    /// The first of some ports in a row, each free together with the one so far below it: for servers with two ports at
+    /// a fixed distance.
+    /// </summary>
     public static int RangeWithTwins(int count, int distance)
     {
         lock (OneAtATime)
@@ -103,7 +116,9 @@ public static class FreePorts
             }
         }
 
-        throw new InvalidOperationException($"All blocks of ports from {First} to {End} are taken; {ClaimFolder} has a file for each.");
+        throw new InvalidOperationException(
+            $"All blocks of ports from {First} to {End} are taken; {ClaimFolder} has a file for each."
+        );
     }
 
     private static bool TryClaim(int first)
@@ -111,7 +126,14 @@ public static class FreePorts
         try
         {
             Directory.CreateDirectory(ClaimFolder);
-            Claims.Add(new FileStream(Path.Combine(ClaimFolder, $"{first}"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
+            Claims.Add(
+                new FileStream(
+                    Path.Combine(ClaimFolder, $"{first}"),
+                    FileMode.OpenOrCreate,
+                    FileAccess.ReadWrite,
+                    FileShare.None
+                )
+            );
             return true;
         }
         catch (IOException)
@@ -122,11 +144,17 @@ public static class FreePorts
 
     private static bool CanBind(SocketType type, ProtocolType protocol, int port)
     {
-        // Without an address family it is one for IPv4 and IPv6, where there is both: whoever listens on any address of the machine is in its way.
+        // Without an address family it is one for IPv4 and IPv6, where there is both: whoever listens on any address of
+        // the machine is in its way.
         using var socket = new Socket(type, protocol);
         try
         {
-            socket.Bind(new IPEndPoint(socket.AddressFamily == AddressFamily.InterNetworkV6 ? IPAddress.IPv6Any : IPAddress.Any, port));
+            socket.Bind(
+                new IPEndPoint(
+                    socket.AddressFamily == AddressFamily.InterNetworkV6 ? IPAddress.IPv6Any : IPAddress.Any,
+                    port
+                )
+            );
             if (type == SocketType.Stream)
             {
                 socket.Listen(); // .NET binds with SO_REUSEADDR: only here is a port refused that another such socket is bound to.

@@ -12,6 +12,11 @@ public static class GrpcJs
         Prerequisite.RequirePrograms("node");
         Prerequisite.Require(Directory.Exists(Path.Combine(Modules, "@grpc/grpc-js")), "the npm package @grpc/grpc-js");
         var environment = new Dictionary<string, string> { ["NODE_PATH"] = Modules };
-        return RunningProgram.Start(AppContext.BaseDirectory, "node", [Path.Combine(AppContext.BaseDirectory, script), .. arguments], environment);
+        return RunningProgram.Start(
+            AppContext.BaseDirectory,
+            "node",
+            [Path.Combine(AppContext.BaseDirectory, script), .. arguments],
+            environment
+        );
     }
 }

@@ -7,8 +7,9 @@ namespace Ordo.TestSupport;
 public static class Prerequisite
 {
     /// <summary>
-    /// Declares that the current test needs something that a machine may lack. If it is missing, the test fails in CI and
-    /// is skipped elsewhere. A test of the default tier always fails here, because that tier must run on any machine.
+    /// Declares that the current test needs something that a machine may lack. If it is missing, the test fails in CI
+    /// and is skipped elsewhere. A test of the default tier always fails here, because that tier must run on any
+    /// machine.
     /// </summary>
     /// <param name="isAvailable">Whether this machine has it.</param>
     /// <param name="what">What is needed, for example "the package chromium".</param>
@@ -18,7 +19,10 @@ public static class Prerequisite
         if (context.TestClass is IXunitTestClass testClass)
         {
             var tier = TierAttribute.Of(testClass.Class, (context.TestMethod as IXunitTestMethod)?.Method);
-            Assert.True(tier > TestTier.Default, $"This test needs {what}, so it cannot be in the default tier. Add [Tier(TestTier.Integration)].");
+            Assert.True(
+                tier > TestTier.Default,
+                $"This test needs {what}, so it cannot be in the default tier. Add [Tier(TestTier.Integration)]."
+            );
         }
 
         if (isAvailable)

@@ -41,10 +41,13 @@ public sealed class PrintedLines
         more.SetResult();
     }
 
-    /// <summary>The first line that is meant, from a place on, and the place behind it; waits for it. Null when the output ends without one.</summary>
+    /// <summary>
+    /// The first line that is meant, from a place on, and the place behind it; waits for it. Null when the output ends
+    /// without one.
+    /// </summary>
     public async Task<(string Line, int Next)?> FirstAsync(int from, Func<string, bool> isMeant)
     {
-        for (var at = from; ;)
+        for (var at = from; ; )
         {
             var (line, isEnded, more) = At(at);
             if (line is null && isEnded)

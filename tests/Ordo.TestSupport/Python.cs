@@ -6,16 +6,24 @@ namespace Ordo.TestSupport;
 /// <summary>Runs the Python scripts that act as foreign clients and servers.</summary>
 public static class Python
 {
-    /// <summary>The distribution's interpreter, which sees the packages that <c>eng/install-test-deps</c> installs.</summary>
+    /// <summary>
+    /// The distribution's interpreter, which sees the packages that <c>eng/install-test-deps</c> installs.
+    /// </summary>
     private const string Program = "/usr/bin/python3";
 
     private static readonly ConcurrentDictionary<string, bool> Imports = new();
 
     /// <summary>Starts a script. Python and the packages are a <see cref="Prerequisite"/> of the test.</summary>
     /// <param name="script">The path of the script, relative to the output directory of the tests.</param>
-    /// <param name="packages">The modules that it imports from outside the standard library, for example <c>zmq</c>.</param>
+    /// <param name="packages">
+    /// The modules that it imports from outside the standard library, for example <c>zmq</c>.
+    /// </param>
     /// <param name="arguments">Its command-line arguments.</param>
-    public static RunningProgram Start(string script, IReadOnlyList<string> packages, params IReadOnlyList<string> arguments)
+    public static RunningProgram Start(
+        string script,
+        IReadOnlyList<string> packages,
+        params IReadOnlyList<string> arguments
+    )
     {
         Prerequisite.Require(File.Exists(Program), Program);
         foreach (var package in packages)
@@ -23,12 +31,22 @@ public static class Python
             Prerequisite.Require(Imports.GetOrAdd(package, CanImport), $"the Python module {package}");
         }
 
-        return RunningProgram.Start(AppContext.BaseDirectory, Program, ["-u", Path.Combine(AppContext.BaseDirectory, script), .. arguments]);
+        return RunningProgram.Start(
+            AppContext.BaseDirectory,
+            Program,
+            ["-u", Path.Combine(AppContext.BaseDirectory, script), .. arguments]
+        );
     }
 
     private static bool CanImport(string package)
     {
-        using var probe = Process.Start(new ProcessStartInfo(Program, ["-c", $"import {package}"]) { UseShellExecute = false, RedirectStandardError = true })!;
+        using var probe = Process.Start(
+            new ProcessStartInfo(Program, ["-c", $"import {package}"])
+            {
+                UseShellExecute = false,
+                RedirectStandardError = true,
+            }
+        )!;
         probe.StandardError.ReadToEnd();
         probe.WaitForExit();
         return probe.ExitCode == 0;

@@ -7,24 +7,36 @@ public static class Repository
     public static string Root { get; } = FindRoot();
 
     /// <summary>How these tests were built: <c>release</c> or <c>debug</c>.</summary>
-    public static string Configuration { get; } = Path.GetFileName(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory));
+    public static string Configuration { get; } =
+        Path.GetFileName(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory));
 
     /// <summary>The executable <c>ordo</c>: <c>ORDO_EXE</c>, or the one that was built with these tests.</summary>
-    public static string Ordo => Environment.GetEnvironmentVariable("ORDO_EXE") is { Length: > 0 } named ? Path.GetFullPath(named) : Built("Ordo", "ordo");
+    public static string Ordo =>
+        Environment.GetEnvironmentVariable("ORDO_EXE") is { Length: > 0 } named
+            ? Path.GetFullPath(named)
+            : Built("Ordo", "ordo");
 
     /// <summary>The executable of a project that was built with these tests.</summary>
     public static string Built(string project, string program)
     {
         var built = Path.GetFullPath(Path.Combine(AppContext.BaseDirectory, "../..", project, Configuration, program));
-        return File.Exists(built) ? built : throw new InvalidOperationException($"There is no {built}: build {project} in the configuration {Configuration}.");
+        return File.Exists(built)
+            ? built
+            : throw new InvalidOperationException(
+                $"There is no {built}: build {project} in the configuration {Configuration}."
+            );
     }
 
     /// <summary>Returns the full path for a path that is relative to <see cref="Root"/>.</summary>
     public static string PathOf(string relative) => Path.Combine(Root, relative);
 
-    /// <summary>Returns the matching files in some directories and below. All paths are relative to <see cref="Root"/>.</summary>
+    /// <summary>
+    /// Returns the matching files in some directories and below. All paths are relative to <see cref="Root"/>.
+    /// </summary>
     public static IEnumerable<string> FilesBelow(IEnumerable<string> folders, string pattern) =>
-        folders.Select(PathOf).Where(Directory.Exists)
+        folders
+            .Select(PathOf)
+            .Where(Directory.Exists)
             .SelectMany(folder => Directory.EnumerateFiles(folder, pattern, SearchOption.AllDirectories))
             .Select(file => Path.GetRelativePath(Root, file).Replace('\\', '/'))
             .Order(StringComparer.Ordinal);

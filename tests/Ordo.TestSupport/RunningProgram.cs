@@ -6,13 +6,17 @@ using System.Runtime.InteropServices;
 
 namespace Ordo.TestSupport;
 
-/// <summary>A started program and what it prints. It is killed with the object, and at the latest with these tests.</summary>
+/// <summary>
+/// A started program and what it prints. It is killed with the object, and at the latest with these tests.
+/// </summary>
 public sealed class RunningProgram : IAsyncDisposable
 {
     /// <summary>How much is shown of what a program printed that did not do as it should.</summary>
     private const int ShownLines = 20;
 
-    /// <summary>What reads a setting of ours; a program under test must not see those of whoever runs the tests.</summary>
+    /// <summary>
+    /// What reads a setting of ours; a program under test must not see those of whoever runs the tests.
+    /// </summary>
     private const string OurVariables = "ORDO_";
 
     private static readonly ConcurrentDictionary<int, Process> Started = new();
@@ -24,7 +28,10 @@ public sealed class RunningProgram : IAsyncDisposable
     private int _next;
 
     /// <summary>A limit of time ends these tests by SIGTERM, which is no exit of a process to .NET.</summary>
-    private static readonly PosixSignalRegistration Terminated = PosixSignalRegistration.Create(PosixSignal.SIGTERM, _ => KillAll());
+    private static readonly PosixSignalRegistration Terminated = PosixSignalRegistration.Create(
+        PosixSignal.SIGTERM,
+        _ => KillAll()
+    );
 
     static RunningProgram() => AppDomain.CurrentDomain.ProcessExit += (_, _) => KillAll();
 
@@ -54,11 +61,16 @@ public sealed class RunningProgram : IAsyncDisposable
     public IReadOnlyList<string> Errors => _errors.All;
 
     /// <summary>
-    /// Starts a program in a working folder. Its standard input is open and empty. Ctrl-C and the end of a terminal reach it also where these tests run in the
-    /// background of a shell or under <c>nohup</c>, whose children are born deaf to them.
+    /// Starts a program in a working folder. Its standard input is open and empty. Ctrl-C and the end of a terminal
+    /// reach it also where these tests run in the background of a shell or under <c>nohup</c>, whose children are born
+    /// deaf to them.
     /// </summary>
     public static RunningProgram Start(
-        string folder, string program, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string>? environment = null)
+        string folder,
+        string program,
+        IReadOnlyList<string> arguments,
+        IReadOnlyDictionary<string, string>? environment = null
+    )
     {
         var start = new ProcessStartInfo("/usr/bin/env", ["--default-signal=INT,HUP", program, .. arguments])
         {
@@ -68,7 +80,11 @@ public sealed class RunningProgram : IAsyncDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        foreach (var name in start.Environment.Keys.Where(name => name.StartsWith(OurVariables, StringComparison.Ordinal)).ToList())
+        foreach (
+            var name in start
+                .Environment.Keys.Where(name => name.StartsWith(OurVariables, StringComparison.Ordinal))
+                .ToList()
+        )
         {
             start.Environment.Remove(name);
         }
@@ -89,16 +105,29 @@ public sealed class RunningProgram : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts a program that leads a group of its own, as a shell does in a terminal: <see cref="InterruptGroupAsync"/> reaches all that it starts, and not these tests.</summary>
+    /// <summary>
+    /// Starts a program that leads a group of its own, as a shell does in a terminal: <see cref="InterruptGroupAsync"/>
+    /// reaches all that it starts, and not these tests.
+    /// </summary>
     public static RunningProgram StartGroup(string folder, string program, params IReadOnlyList<string> arguments) =>
         Start(folder, "/usr/bin/setsid", [program, .. arguments]);
 
     /// <summary>Starts <c>ordo</c> with some arguments in a working folder.</summary>
-    public static RunningProgram Ordo(string folder, params IReadOnlyList<string> arguments) => Start(folder, Repository.Ordo, arguments);
+    public static RunningProgram Ordo(string folder, params IReadOnlyList<string> arguments) =>
+        Start(folder, Repository.Ordo, arguments);
 
     /// <summary>Types a line in a shell; <c>./ordo</c> is <see cref="Repository.Ordo"/>.</summary>
-    public static RunningProgram Shell(string folder, string line, IReadOnlyDictionary<string, string>? environment = null) =>
-        Start(folder, "/bin/sh", ["-c", line.Replace("./ordo", Repository.Ordo, StringComparison.Ordinal)], environment);
+    public static RunningProgram Shell(
+        string folder,
+        string line,
+        IReadOnlyDictionary<string, string>? environment = null
+    ) =>
+        Start(
+            folder,
+            "/bin/sh",
+            ["-c", line.Replace("./ordo", Repository.Ordo, StringComparison.Ordinal)],
+            environment
+        );
 
     /// <summary>Runs <c>ordo</c> in a working folder to its end.</summary>
     public static Task<Finished> RunOrdoAsync(string folder, params IReadOnlyList<string> arguments) =>
@@ -110,7 +139,8 @@ public sealed class RunningProgram : IAsyncDisposable
         string program,
         IReadOnlyList<string> arguments,
         IReadOnlyDictionary<string, string>? environment = null,
-        string input = "")
+        string input = ""
+    )
     {
         await using var running = Start(folder, program, arguments, environment);
         await running.TypeAllAsync(input);
@@ -118,8 +148,8 @@ public sealed class RunningProgram : IAsyncDisposable
     }
 
     /// <summary>
-    /// Throws a <see cref="TestSetupException"/> if the program has reported that its port is taken. Call this only when
-    /// the first start on newly chosen ports fails. After a restart, a port that is still taken can be a defect.
+    /// Throws a <see cref="TestSetupException"/> if the program has reported that its port is taken. Call this only
+    /// when the first start on newly chosen ports fails. After a restart, a port that is still taken can be a defect.
     /// </summary>
     public void ThrowIfPortWasTaken()
     {
@@ -143,15 +173,24 @@ public sealed class RunningProgram : IAsyncDisposable
     public void CloseInput() => _process.StandardInput.Close();
 
     /// <summary>The first line of its output that is meant; waits for it.</summary>
-    public async Task<string> LineAsync(Func<string, bool> isMeant, [CallerArgumentExpression(nameof(isMeant))] string what = "") =>
-        (await FirstAsync(_output, 0, isMeant, what)).Line;
+    public async Task<string> LineAsync(
+        Func<string, bool> isMeant,
+        [CallerArgumentExpression(nameof(isMeant))] string what = ""
+    ) => (await FirstAsync(_output, 0, isMeant, what)).Line;
 
     /// <summary>The first line of its standard error that is meant; waits for it.</summary>
-    public async Task<string> ErrorAsync(Func<string, bool> isMeant, [CallerArgumentExpression(nameof(isMeant))] string what = "") =>
-        (await FirstAsync(_errors, 0, isMeant, what)).Line;
+    public async Task<string> ErrorAsync(
+        Func<string, bool> isMeant,
+        [CallerArgumentExpression(nameof(isMeant))] string what = ""
+    ) => (await FirstAsync(_errors, 0, isMeant, what)).Line;
 
-    /// <summary>The first line of its output that is meant, behind the one that this gave before; waits for it.</summary>
-    public async Task<string> NextAsync(Func<string, bool> isMeant, [CallerArgumentExpression(nameof(isMeant))] string what = "")
+    /// <summary>
+    /// The first line of its output that is meant, behind the one that this gave before; waits for it.
+    /// </summary>
+    public async Task<string> NextAsync(
+        Func<string, bool> isMeant,
+        [CallerArgumentExpression(nameof(isMeant))] string what = ""
+    )
     {
         var (line, next) = await FirstAsync(_output, _next, isMeant, what);
         _next = next;
@@ -223,7 +262,12 @@ public sealed class RunningProgram : IAsyncDisposable
         return ExitAsync();
     }
 
-    private async Task<(string Line, int Next)> FirstAsync(PrintedLines lines, int from, Func<string, bool> isMeant, string what)
+    private async Task<(string Line, int Next)> FirstAsync(
+        PrintedLines lines,
+        int from,
+        Func<string, bool> isMeant,
+        string what
+    )
     {
         try
         {
@@ -236,8 +280,19 @@ public sealed class RunningProgram : IAsyncDisposable
         }
     }
 
-    private InvalidOperationException Failure(string what) => new(string.Join(
-        '\n', [$"{what}: {_command}", "Its output:", .. Output.TakeLast(ShownLines), "Its standard error:", .. Errors.TakeLast(ShownLines)]));
+    private InvalidOperationException Failure(string what) =>
+        new(
+            string.Join(
+                '\n',
+                [
+                    $"{what}: {_command}",
+                    "Its output:",
+                    .. Output.TakeLast(ShownLines),
+                    "Its standard error:",
+                    .. Errors.TakeLast(ShownLines),
+                ]
+            )
+        );
 
     private async Task<int> WaitAsync()
     {

@@ -16,14 +16,22 @@ public static partial class Signals
     public static void KillProcess(int process) => Assert.Equal(0, Send(process, Kill));
 
     /// <summary>Whether a process is gone, waited for by its parent or not.</summary>
-    public static bool IsGone(int process) => Read($"/proc/{process}/stat") is not { } told || told.Split(") ")[^1].StartsWith('Z');
+    public static bool IsGone(int process) =>
+        Read($"/proc/{process}/stat") is not { } told || told.Split(") ")[^1].StartsWith('Z');
 
     /// <summary>The processes that a process has started and that have not ended.</summary>
     public static IReadOnlyList<int> ChildrenOf(int process) =>
-        [.. ThreadsOf(process).SelectMany(thread => (Read($"{thread}/children") ?? "").Split(' ', StringSplitOptions.RemoveEmptyEntries)).Select(int.Parse)];
+        [
+            .. ThreadsOf(process)
+                .SelectMany(thread =>
+                    (Read($"{thread}/children") ?? "").Split(' ', StringSplitOptions.RemoveEmptyEntries)
+                )
+                .Select(int.Parse),
+        ];
 
     /// <summary>The processes that a process has started, those that these have started, and so on.</summary>
-    public static IReadOnlyList<int> DescendantsOf(int process) => [.. ChildrenOf(process).SelectMany(child => DescendantsOf(child).Prepend(child))];
+    public static IReadOnlyList<int> DescendantsOf(int process) =>
+        [.. ChildrenOf(process).SelectMany(child => DescendantsOf(child).Prepend(child))];
 
     /// <summary>The command line of a process; empty when it is gone.</summary>
     public static string CommandOf(int process) => (Read($"/proc/{process}/cmdline") ?? "").Replace('\0', ' ');
@@ -40,7 +48,9 @@ public static partial class Signals
     /// <summary>SIGCONT: it goes on.</summary>
     public static void ContinueProcess(int process) => Assert.Equal(0, Send(process, Continue));
 
-    /// <summary>SIGINT to a process and all that it started and that has not left its group, as Ctrl-C in a terminal.</summary>
+    /// <summary>
+    /// SIGINT to a process and all that it started and that has not left its group, as Ctrl-C in a terminal.
+    /// </summary>
     public static void InterruptGroup(int leader) => Assert.Equal(0, Send(-leader, Interrupt));
 
     /// <summary>SIGHUP: its terminal is gone.</summary>

@@ -7,7 +7,13 @@ public sealed class TemporaryFolder : IDisposable
     public string Path { get; } = Directory.CreateTempSubdirectory("ordo-test-").FullName;
 
     /// <summary>The names of everything in it.</summary>
-    public IReadOnlyList<string> Names => [.. Directory.EnumerateFileSystemEntries(Path).Select(path => System.IO.Path.GetFileName(path)).Order(StringComparer.Ordinal)];
+    public IReadOnlyList<string> Names =>
+        [
+            .. Directory
+                .EnumerateFileSystemEntries(Path)
+                .Select(path => System.IO.Path.GetFileName(path))
+                .Order(StringComparer.Ordinal),
+        ];
 
     /// <summary>The path of what has a name in it, or is to have.</summary>
     public string this[string name] => System.IO.Path.Combine(Path, name);

@@ -11,7 +11,9 @@ namespace Ordo.TestSupport;
 /// </summary>
 public static class TestSeed
 {
-    /// <summary>Far above the small seeds 1, 2, 3, ... that many tests also run, so that the ranges do not overlap.</summary>
+    /// <summary>
+    /// Far above the small seeds 1, 2, 3, ... that many tests also run, so that the ranges do not overlap.
+    /// </summary>
     private const int FixedSeed = 1_000_000;
 
     private static readonly ConcurrentDictionary<string, bool> TestsThatUsedIt = new();
@@ -29,7 +31,9 @@ public static class TestSeed
         return Value;
     }
 
-    /// <summary>Returns the seeds 1 to <paramref name="fixedCount"/>, and then consecutive seeds from <see cref="Get"/>.</summary>
+    /// <summary>
+    /// Returns the seeds 1 to <paramref name="fixedCount"/>, and then consecutive seeds from <see cref="Get"/>.
+    /// </summary>
     public static IEnumerable<ulong> Range(int fixedCount, int variableCount = 1)
     {
         var first = (ulong)Get();
@@ -56,6 +60,8 @@ public static class TestSeed
 
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var seed)
             ? seed
-            : throw new InvalidOperationException($"Invalid ORDO_TEST_SEED '{text}'. Use a number from 0 to {int.MaxValue}.");
+            : throw new InvalidOperationException(
+                $"Invalid ORDO_TEST_SEED '{text}'. Use a number from 0 to {int.MaxValue}."
+            );
     }
 }

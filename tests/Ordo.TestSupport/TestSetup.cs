@@ -6,12 +6,16 @@ namespace Ordo.TestSupport;
 /// </summary>
 public sealed class TestSetupException(string message, Exception? cause = null) : Exception(message, cause);
 
-/// <summary>The only automatic retry in the test suite. It repeats the set-up of a test, never the test itself.</summary>
+/// <summary>
+/// The only automatic retry in the test suite. It repeats the set-up of a test, never the test itself.
+/// </summary>
 public static class TestSetup
 {
     private const int MaxAttempts = 3;
 
-    /// <summary>Runs <paramref name="start"/>, and runs it again if it throws a <see cref="TestSetupException"/>.</summary>
+    /// <summary>
+    /// Runs <paramref name="start"/>, and runs it again if it throws a <see cref="TestSetupException"/>.
+    /// </summary>
     /// <param name="start">Chooses new ports and starts something. It must clean up after itself when it fails.</param>
     public static async Task<T> RetryAsync<T>(Func<Task<T>> start)
     {

@@ -6,9 +6,13 @@ public enum TestTier
     /// <summary><c>./test</c>: fast tests that need only the .NET SDK and run as an ordinary user.</summary>
     Default,
 
-    /// <summary><c>./test --integration</c>: real processes, foreign clients, etcd, browsers and documented commands.</summary>
+    /// <summary>
+    /// <c>./test --integration</c>: real processes, foreign clients, etcd, browsers and documented commands.
+    /// </summary>
     Integration,
 
-    /// <summary><c>./test --all</c>: tests that build other versions or packages, boot machines, or use fresh seeds.</summary>
+    /// <summary>
+    /// <c>./test --all</c>: tests that build other versions or packages, boot machines, or use fresh seeds.
+    /// </summary>
     All,
 }

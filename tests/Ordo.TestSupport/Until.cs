@@ -31,8 +31,10 @@ public static class Until
     }
 
     /// <inheritdoc cref="TrueAsync(Func{string}, Func{Task{bool}}, TimeSpan?)"/>
-    public static Task TrueAsync(string what, Func<Task<bool>> condition, TimeSpan? limit = null) => TrueAsync(() => what, condition, limit);
+    public static Task TrueAsync(string what, Func<Task<bool>> condition, TimeSpan? limit = null) =>
+        TrueAsync(() => what, condition, limit);
 
     /// <inheritdoc cref="TrueAsync(Func{string}, Func{Task{bool}}, TimeSpan?)"/>
-    public static Task TrueAsync(string what, Func<bool> condition, TimeSpan? limit = null) => TrueAsync(() => what, () => Task.FromResult(condition()), limit);
+    public static Task TrueAsync(string what, Func<bool> condition, TimeSpan? limit = null) =>
+        TrueAsync(() => what, () => Task.FromResult(condition()), limit);
 }

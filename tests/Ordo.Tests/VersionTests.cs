@@ -10,7 +10,11 @@ public sealed class VersionTests
     public async Task The_program_and_its_members_tell_the_version_of_the_repository()
     {
         Assert.Equal([ProductVersion.Text], (await RunningProgram.RunOrdoAsync("/", "--version")).Succeeded());
-        var named = XDocument.Load(Path.Combine(Repository.Root, "Directory.Build.props")).Descendants("VersionPrefix").Single().Value;
+        var named = XDocument
+            .Load(Path.Combine(Repository.Root, "Directory.Build.props"))
+            .Descendants("VersionPrefix")
+            .Single()
+            .Value;
         Assert.Equal(named, ProductVersion.Text.Split('+')[0]); // The commit stands behind it, where git knows one.
     }
 }

@@ -7,12 +7,17 @@ using Ordo.Server.Options;
 
 namespace Ordo.Benchmarks.Etcd;
 
-/// <summary>A new cluster of <c>etcd</c> processes on free ports. They end with this object, and at the latest with this process.</summary>
+/// <summary>
+/// A new cluster of <c>etcd</c> processes on free ports. They end with this object, and at the latest with this
+/// process.
+/// </summary>
 internal sealed class EtcdCluster : IAsyncDisposable
 {
     private const string Program = "etcd";
 
-    /// <summary>Runs etcd, tells its process id, and ends it when the standard input is closed: at the latest when we are gone.</summary>
+    /// <summary>
+    /// Runs etcd, tells its process id, and ends it when the standard input is closed: at the latest when we are gone.
+    /// </summary>
     private const string Keeper = """
         trap '' INT TERM HUP # Signals of the terminal are for us alone.
         exec 3<&0
@@ -41,7 +46,9 @@ internal sealed class EtcdCluster : IAsyncDisposable
         var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
         if (!folders.Any(folder => File.Exists(Path.Combine(folder, Program))))
         {
-            throw new CommandException("The program etcd is not in PATH: install it (package etcd-server on Debian) and start again.");
+            throw new CommandException(
+                "The program etcd is not in PATH: install it (package etcd-server on Debian) and start again."
+            );
         }
     }
 
@@ -88,22 +95,45 @@ internal sealed class EtcdCluster : IAsyncDisposable
     {
         string[] words =
         [
-            "-c", Keeper, "sh", Program,
-            "--name", Name(member), "--data-dir", data,
-            "--listen-client-urls", Clients(member), "--advertise-client-urls", Clients(member),
-            "--listen-peer-urls", Peers(member), "--initial-advertise-peer-urls", Peers(member),
-            "--initial-cluster", string.Join(',', Places.Select(each => $"{Name(each)}={Peers(each)}")), "--initial-cluster-state", "new",
+            "-c",
+            Keeper,
+            "sh",
+            Program,
+            "--name",
+            Name(member),
+            "--data-dir",
+            data,
+            "--listen-client-urls",
+            Clients(member),
+            "--advertise-client-urls",
+            Clients(member),
+            "--listen-peer-urls",
+            Peers(member),
+            "--initial-advertise-peer-urls",
+            Peers(member),
+            "--initial-cluster",
+            string.Join(',', Places.Select(each => $"{Name(each)}={Peers(each)}")),
+            "--initial-cluster-state",
+            "new",
         ];
         try
         {
-            var keeper = Process.Start(new ProcessStartInfo("/bin/sh", words)
-            {
-                UseShellExecute = false,
-                RedirectStandardInput = true,
-                RedirectStandardOutput = true,
-            })!;
+            var keeper = Process.Start(
+                new ProcessStartInfo("/bin/sh", words)
+                {
+                    UseShellExecute = false,
+                    RedirectStandardInput = true,
+                    RedirectStandardOutput = true,
+                }
+            )!;
             _keepers.Add(keeper);
-            _processes.Add(int.Parse(await keeper.StandardOutput.ReadLineAsync() ?? "", NumberStyles.None, CultureInfo.InvariantCulture));
+            _processes.Add(
+                int.Parse(
+                    await keeper.StandardOutput.ReadLineAsync() ?? "",
+                    NumberStyles.None,
+                    CultureInfo.InvariantCulture
+                )
+            );
         }
         catch (Exception failure) when (failure is Win32Exception or FormatException)
         {

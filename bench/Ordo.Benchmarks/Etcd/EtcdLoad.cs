@@ -25,14 +25,19 @@ internal sealed class EtcdLoad : ILoad, IDisposable
     public EtcdLoad(EtcdCluster cluster)
     {
         _cluster = cluster;
-        _channels = [.. cluster.Places.Select(member => GrpcChannel.ForAddress($"http://{member.Address}:{member.ApiPort}"))];
+        _channels =
+        [
+            .. cluster.Places.Select(member => GrpcChannel.ForAddress($"http://{member.Address}:{member.ApiPort}")),
+        ];
         _keys = [.. _channels.Select(channel => new KV.KVClient(channel))];
     }
 
     /// <inheritdoc/>
     public int Members => _channels.Length;
 
-    /// <summary>Whether somebody watches all keys of the benchmark, over a member that need not be the one that is asked.</summary>
+    /// <summary>
+    /// Whether somebody watches all keys of the benchmark, over a member that need not be the one that is asked.
+    /// </summary>
     public bool Watches { get; init; }
 
     /// <inheritdoc/>
@@ -46,8 +51,15 @@ internal sealed class EtcdLoad : ILoad, IDisposable
             {
                 var call = new CallOptions(deadline: DateTime.UtcNow + CallLimit, cancellationToken: limit.Token);
                 var views = await Task.WhenAll(
-                    _channels.Select(channel => new Maintenance.MaintenanceClient(channel).StatusAsync(new StatusRequest(), call).ResponseAsync));
-                if (Array.FindIndex(views, view => view.Leader != 0 && view.Leader == view.Header.MemberId) is >= 0 and var leader)
+                    _channels.Select(channel =>
+                        new Maintenance.MaintenanceClient(channel).StatusAsync(new StatusRequest(), call).ResponseAsync
+                    )
+                );
+                if (
+                    Array.FindIndex(views, view => view.Leader != 0 && view.Leader == view.Header.MemberId)
+                    is >= 0
+                        and var leader
+                )
                 {
                     return leader;
                 }
@@ -56,7 +68,8 @@ internal sealed class EtcdLoad : ILoad, IDisposable
             {
                 // A process that has just started does not listen yet.
             }
-            catch (Exception failure) when (failure is RpcException or OperationCanceledException && !stop.IsCancellationRequested)
+            catch (Exception failure)
+                when (failure is RpcException or OperationCanceledException && !stop.IsCancellationRequested)
             {
                 throw new CommandException($"etcd has no leader after {StartLimit.TotalSeconds:0} s.");
             }
@@ -81,10 +94,16 @@ internal sealed class EtcdLoad : ILoad, IDisposable
         try
         {
             using var watch = new Watch.WatchClient(_channels[^1]).Watch();
-            await watch.RequestStream.WriteAsync(new WatchRequest
-            {
-                CreateRequest = new WatchCreateRequest { Key = ByteString.CopyFromUtf8("bench-"), RangeEnd = ByteString.CopyFromUtf8("bench.") },
-            });
+            await watch.RequestStream.WriteAsync(
+                new WatchRequest
+                {
+                    CreateRequest = new WatchCreateRequest
+                    {
+                        Key = ByteString.CopyFromUtf8("bench-"),
+                        RangeEnd = ByteString.CopyFromUtf8("bench."),
+                    },
+                }
+            );
             while (await watch.ResponseStream.MoveNext(CancellationToken.None))
             {
                 // What it says is of no use here; it has to be sent and read.
@@ -103,7 +122,8 @@ internal sealed class EtcdLoad : ILoad, IDisposable
         var key = ByteString.CopyFromUtf8(string.Create(CultureInfo.InvariantCulture, $"bench-{_runs}/{number}"));
         try
         {
-            await _keys[member].PutAsync(new PutRequest { Key = key, Value = Value }, deadline: DateTime.UtcNow + CallLimit);
+            await _keys[member]
+                .PutAsync(new PutRequest { Key = key, Value = Value }, deadline: DateTime.UtcNow + CallLimit);
             return number;
         }
         catch (RpcException failure)

@@ -4,12 +4,18 @@ using Ordo.Client;
 
 namespace Ordo.Benchmarks.Registers;
 
-/// <summary>Numbers for documents, one for each request, over the same clients as ids: each has a text, and a line in a register.</summary>
+/// <summary>
+/// Numbers for documents, one for each request, over the same clients as ids: each has a text, and a line in a
+/// register.
+/// </summary>
 internal sealed class NumberLoad(OrdoLoad ids, IReadOnlyList<BenchMember> members) : ILoad, IAsyncDisposable
 {
     private static readonly DateOnly Today = new(2026, 12, 24);
 
-    private readonly OrdoClient[] _clients = [.. members.Select(member => new OrdoClient(new OrdoClientOptions { Endpoints = { member.Server.Url } }))];
+    private readonly OrdoClient[] _clients =
+    [
+        .. members.Select(member => new OrdoClient(new OrdoClientOptions { Endpoints = { member.Server.Url } })),
+    ];
     private readonly ApiClient _api = new([.. members.Select(member => member.Server)]);
     private ISequence[] _sequences = [];
     private int _runs;
@@ -23,17 +29,26 @@ internal sealed class NumberLoad(OrdoLoad ids, IReadOnlyList<BenchMember> member
     {
         if (_runs > 0)
         {
-            _api.Send(new ApiRequest("POST", $"/v1/sequences/{_sequences[0].Name}/archive") { Body = $"{{\"position\":{long.MaxValue}}}" });
+            _api.Send(
+                new ApiRequest("POST", $"/v1/sequences/{_sequences[0].Name}/archive")
+                {
+                    Body = $"{{\"position\":{long.MaxValue}}}",
+                }
+            );
         }
 
         _runs++;
         _sequences = [.. _clients.Select(client => client.Sequence($"bench-numbers-{_runs}"))];
-        _sequences[0].CreateAsync(new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year)).GetAwaiter().GetResult();
+        _sequences[0]
+            .CreateAsync(new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year))
+            .GetAwaiter()
+            .GetResult();
     }
 
     public async ValueTask<long> AskAsync(int member) => (await _sequences[member].NextAsync(Today)).First;
 
     public MemberCosts Costs() => ids.Costs();
 
-    public async ValueTask DisposeAsync() => await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
+    public async ValueTask DisposeAsync() =>
+        await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
 }

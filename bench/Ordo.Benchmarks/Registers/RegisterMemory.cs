@@ -5,7 +5,10 @@ using Ordo.State;
 
 namespace Ordo.Benchmarks.Registers;
 
-/// <summary>What a million numbers take of a member's memory and time, beside a million ids: with keys as long as UUIDs, and without.</summary>
+/// <summary>
+/// What a million numbers take of a member's memory and time, beside a million ids: with keys as long as UUIDs, and
+/// without.
+/// </summary>
 internal static class RegisterMemory
 {
     private const int Numbers = 1_000_000;
@@ -18,7 +21,11 @@ internal static class RegisterMemory
         foreach (var (isPrinted, isKeyed) in new[] { (false, false), (true, false), (false, true), (true, true) })
         {
             var (megabytes, microseconds) = Measure(isKeyed, isPrinted);
-            table.Add($"{(isPrinted ? "numbers with a line in a register" : "ids")}{(isKeyed ? ", with keys" : "")}", $"{megabytes:F0}", $"{microseconds:F2}");
+            table.Add(
+                $"{(isPrinted ? "numbers with a line in a register" : "ids")}{(isKeyed ? ", with keys" : "")}",
+                $"{megabytes:F0}",
+                $"{microseconds:F2}"
+            );
         }
 
         table.Write();
@@ -34,7 +41,11 @@ internal static class RegisterMemory
         for (var id = 0; id < Numbers; id++)
         {
             var key = isKeyed ? Guid.NewGuid().ToString() : null;
-            Apply(isPrinted ? new IssueCommand("printed", new DateOnly(2026, 1, 1).AddDays(id / 3000), Key: key) : new NextCommand("ids", Key: key));
+            Apply(
+                isPrinted
+                    ? new IssueCommand("printed", new DateOnly(2026, 1, 1).AddDays(id / 3000), Key: key)
+                    : new NextCommand("ids", Key: key)
+            );
         }
 
         var microseconds = Stopwatch.GetElapsedTime(began).TotalMicroseconds / Numbers;
@@ -45,7 +56,14 @@ internal static class RegisterMemory
         void Apply(Command command)
         {
             writer.Clear();
-            CommandCodec.Encode(writer, new Origin(new MemberId(1), 1, ++number), Now, session: null, command, new Taken(Now, TopicRoom: 0));
+            CommandCodec.Encode(
+                writer,
+                new Origin(new MemberId(1), 1, ++number),
+                Now,
+                session: null,
+                command,
+                new Taken(Now, TopicRoom: 0)
+            );
             if (state.Apply(writer.Written).Result.Status != CommandStatus.Ok)
             {
                 throw new InvalidOperationException($"{command} was refused.");

@@ -8,7 +8,10 @@ internal sealed class MessageLoad(OrdoLoad ids, IReadOnlyList<BenchMember> membe
 {
     private static readonly byte[] Message = new byte[100];
 
-    private readonly OrdoClient[] _clients = [.. members.Select(member => new OrdoClient(new OrdoClientOptions { Endpoints = { member.Server.Url } }))];
+    private readonly OrdoClient[] _clients =
+    [
+        .. members.Select(member => new OrdoClient(new OrdoClientOptions { Endpoints = { member.Server.Url } })),
+    ];
     private ITopic[] _topics = [];
     private int _runs;
 
@@ -31,5 +34,6 @@ internal sealed class MessageLoad(OrdoLoad ids, IReadOnlyList<BenchMember> membe
 
     public MemberCosts Costs() => ids.Costs();
 
-    public async ValueTask DisposeAsync() => await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
+    public async ValueTask DisposeAsync() =>
+        await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
 }

@@ -21,7 +21,10 @@ internal static class ReadersBench
         var (p50, p99) = await DelayAsync(publisher.Topic("delay"), reader.Topic("delay"), perSecond: 1000, time, stop);
         table.Add("publish to reader at another member, 1000/s, p50 ms", $"{p50:F2}");
         table.Add("p99 ms", $"{p99:F2}");
-        table.Add("replay by one reader, messages/s", $"{await ReplayAsync(publisher.Topic("replay"), reader.Topic("replay"), stop):F0}");
+        table.Add(
+            "replay by one reader, messages/s",
+            $"{await ReplayAsync(publisher.Topic("replay"), reader.Topic("replay"), stop):F0}"
+        );
         var (got, due, slowest) = await CrowdAsync(members, publisher.Topic("crowd"), time, stop);
         table.Add($"{Readers} readers, 100 messages/s: all have the last one after, ms", $"{slowest:F0}");
         table.Write();
@@ -33,7 +36,13 @@ internal static class ReadersBench
         Console.Out.WriteLine($"No message was lost or doubled: {got} read.");
     }
 
-    private static async Task<(double P50, double P99)> DelayAsync(ITopic publisher, ITopic reader, int perSecond, TimeSpan time, CancellationToken stop)
+    private static async Task<(double P50, double P99)> DelayAsync(
+        ITopic publisher,
+        ITopic reader,
+        int perSecond,
+        TimeSpan time,
+        CancellationToken stop
+    )
     {
         await publisher.CreateAsync(cancellationToken: stop);
         var count = (int)(perSecond * (time.TotalSeconds + WarmUpSeconds));
@@ -43,14 +52,19 @@ internal static class ReadersBench
             {
                 await foreach (var message in reader.ReadAsync(1, stop))
                 {
-                    delays.Add(Stopwatch.GetElapsedTime(BinaryPrimitives.ReadInt64LittleEndian(message.Data.Span)).TotalMilliseconds);
+                    delays.Add(
+                        Stopwatch
+                            .GetElapsedTime(BinaryPrimitives.ReadInt64LittleEndian(message.Data.Span))
+                            .TotalMilliseconds
+                    );
                     if (delays.Count == count)
                     {
                         break;
                     }
                 }
             },
-            stop);
+            stop
+        );
         await PaceAsync(count, perSecond, () => publisher.PublishAsync(Stamped(), cancellationToken: stop), stop);
         await reading;
         var measured = delays[(WarmUpSeconds * perSecond)..];
@@ -64,7 +78,9 @@ internal static class ReadersBench
         var batch = Enumerable.Repeat(new NewMessage(new byte[100]), 1000).ToArray();
         for (var sent = 0; sent < batches; sent += 10)
         {
-            await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => publisher.PublishAsync(batch, cancellationToken: stop).AsTask()));
+            await Task.WhenAll(
+                Enumerable.Range(0, 10).Select(_ => publisher.PublishAsync(batch, cancellationToken: stop).AsTask())
+            );
         }
 
         var best = 0.0;
@@ -85,34 +101,49 @@ internal static class ReadersBench
         return best;
     }
 
-    private static async Task<(long Got, long Due, double SlowestMs)> CrowdAsync(IReadOnlyList<BenchMember> members, ITopic publisher, TimeSpan time, CancellationToken stop)
+    private static async Task<(long Got, long Due, double SlowestMs)> CrowdAsync(
+        IReadOnlyList<BenchMember> members,
+        ITopic publisher,
+        TimeSpan time,
+        CancellationToken stop
+    )
     {
         await publisher.CreateAsync(cancellationToken: stop);
-        var clients = members.Select(member => new OrdoClient(new OrdoClientOptions { Endpoints = { member.Server.Url } })).ToList();
+        var clients = members
+            .Select(member => new OrdoClient(new OrdoClientOptions { Endpoints = { member.Server.Url } }))
+            .ToList();
         var count = (int)(100 * time.TotalSeconds);
         var got = 0L;
         var slowest = 0.0;
         var gate = new Lock();
-        var reading = Enumerable.Range(0, Readers).Select(index => Task.Run(
-            async () =>
-            {
-                var last = 0.0;
-                await foreach (var message in clients[index % clients.Count].Topic("crowd").ReadAsync(1, stop))
-                {
-                    Interlocked.Increment(ref got);
-                    if (message.Offset == count)
+        var reading = Enumerable
+            .Range(0, Readers)
+            .Select(index =>
+                Task.Run(
+                    async () =>
                     {
-                        last = Stopwatch.GetElapsedTime(BinaryPrimitives.ReadInt64LittleEndian(message.Data.Span)).TotalMilliseconds;
-                        break;
-                    }
-                }
+                        var last = 0.0;
+                        await foreach (var message in clients[index % clients.Count].Topic("crowd").ReadAsync(1, stop))
+                        {
+                            Interlocked.Increment(ref got);
+                            if (message.Offset == count)
+                            {
+                                last = Stopwatch
+                                    .GetElapsedTime(BinaryPrimitives.ReadInt64LittleEndian(message.Data.Span))
+                                    .TotalMilliseconds;
+                                break;
+                            }
+                        }
 
-                lock (gate)
-                {
-                    slowest = Math.Max(slowest, last);
-                }
-            },
-            stop)).ToList();
+                        lock (gate)
+                        {
+                            slowest = Math.Max(slowest, last);
+                        }
+                    },
+                    stop
+                )
+            )
+            .ToList();
         await PaceAsync(count, 100, () => publisher.PublishAsync(Stamped(), cancellationToken: stop), stop);
         await Task.WhenAll(reading);
         clients.ForEach(client => client.Dispose());
@@ -128,7 +159,11 @@ internal static class ReadersBench
         while (under.Count < count)
         {
             await timer.WaitForNextTickAsync(stop);
-            for (var due = Math.Min(count, (int)(Stopwatch.GetElapsedTime(began).TotalSeconds * perSecond)); under.Count < due;)
+            for (
+                var due = Math.Min(count, (int)(Stopwatch.GetElapsedTime(began).TotalSeconds * perSecond));
+                under.Count < due;
+
+            )
             {
                 under.Add(publish().AsTask());
             }

@@ -6,7 +6,9 @@ using StackExchange.Redis;
 
 namespace Ordo.Benchmarks.Topics;
 
-/// <summary>One Redis that flushes each write (<c>appendfsync always</c>), with a stream of messages of 100 bytes (XADD).</summary>
+/// <summary>
+/// One Redis that flushes each write (<c>appendfsync always</c>), with a stream of messages of 100 bytes (XADD).
+/// </summary>
 internal sealed class RedisLoad : ILoad, IAsyncDisposable
 {
     private static readonly byte[] Message = new byte[100];
@@ -34,15 +36,35 @@ internal sealed class RedisLoad : ILoad, IAsyncDisposable
         Directory.CreateDirectory(directory);
         try
         {
-            var server = Process.Start(new ProcessStartInfo(
-                "redis-server", ["--port", $"{port}", "--bind", "127.0.0.1", "--dir", directory, "--appendonly", "yes", "--appendfsync", "always", "--save", ""])
-            {
-                UseShellExecute = false,
-                RedirectStandardOutput = true,
-            })!;
+            var server = Process.Start(
+                new ProcessStartInfo(
+                    "redis-server",
+                    [
+                        "--port",
+                        $"{port}",
+                        "--bind",
+                        "127.0.0.1",
+                        "--dir",
+                        directory,
+                        "--appendonly",
+                        "yes",
+                        "--appendfsync",
+                        "always",
+                        "--save",
+                        "",
+                    ]
+                )
+                {
+                    UseShellExecute = false,
+                    RedirectStandardOutput = true,
+                }
+            )!;
             server.OutputDataReceived += static (_, _) => { };
             server.BeginOutputReadLine();
-            return new RedisLoad(server, await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{port},connectRetry=20,connectTimeout=1000"));
+            return new RedisLoad(
+                server,
+                await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{port},connectRetry=20,connectTimeout=1000")
+            );
         }
         catch (Exception failure) when (failure is System.ComponentModel.Win32Exception or RedisConnectionException)
         {

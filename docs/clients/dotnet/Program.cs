@@ -11,9 +11,12 @@ try
     var ten = await orders.NextAsync(10);
     Console.WriteLine($"ten: {ten.First} to {ten.Last}");
 
-    Console.WriteLine($"by key: {await orders.NextAsync(key: "order-4711")} and again {await orders.NextAsync(key: "order-4711")}");
+    Console.WriteLine(
+        $"by key: {await orders.NextAsync(key: "order-4711")} and again {await orders.NextAsync(key: "order-4711")}"
+    );
 
-    // Callers that ask at the same time share a stream and a session: when a member fails, what it left open is asked again elsewhere, and counts once.
+    // Callers that ask at the same time share a stream and a session: when a member fails, what it left open is asked
+    // again elsewhere, and counts once.
     var asked = int.Parse(args.FirstOrDefault() ?? "1000");
     var ids = new HashSet<long>();
     foreach (var thousand in Enumerable.Range(0, asked).Chunk(1000))

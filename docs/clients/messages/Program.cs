@@ -5,7 +5,9 @@ var members = Environment.GetEnvironmentVariable("ORDO_SERVER") ?? "127.0.0.1:74
 await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = members.Split(',') });
 var rates = client.Topic("rates");
 Console.WriteLine($"published: {await rates.PublishAsync("EUR 1.08")}");
-Console.WriteLine($"by key: {await rates.PublishAsync("EUR 1.09", key: "rate-2")} and again {await rates.PublishAsync("EUR 1.09", key: "rate-2")}");
+Console.WriteLine(
+    $"by key: {await rates.PublishAsync("EUR 1.09", key: "rate-2")} and again {await rates.PublishAsync("EUR 1.09", key: "rate-2")}"
+);
 
 // It begins with the first message that is kept, and then waits for new ones, whichever members die meanwhile.
 await foreach (var message in rates.ReadAsync())

@@ -9,7 +9,8 @@ internal sealed class CallException(StatusCode code, string detail, Exception? c
     private const string ReasonTrailer = "ordo-reason";
 
     public CallException(RpcException failure)
-        : this(failure.StatusCode, WordsOf(failure.Status), failure) => Reason = failure.Trailers.GetValue(ReasonTrailer) ?? "";
+        : this(failure.StatusCode, WordsOf(failure.Status), failure) =>
+        Reason = failure.Trailers.GetValue(ReasonTrailer) ?? "";
 
     public StatusCode Code { get; } = code;
 
@@ -19,7 +20,9 @@ internal sealed class CallException(StatusCode code, string detail, Exception? c
     /// <summary>Whether a connection took the request: before that no member can have done it.</summary>
     public bool WasSent { get; init; } = true;
 
-    /// <summary>Whether the two sides do not agree in TLS; a handshake that breaks off is none of it: the member may have died.</summary>
+    /// <summary>
+    /// Whether the two sides do not agree in TLS; a handshake that breaks off is none of it: the member may have died.
+    /// </summary>
     public bool IsOfTls => Causes().Any(cause => cause is AuthenticationException);
 
     /// <summary>Whether the member refused the stream unread (RFC 9113, section 8.7).</summary>
@@ -33,12 +36,13 @@ internal sealed class CallException(StatusCode code, string detail, Exception? c
         }
     }
 
-    private static string WordsOf(Status status) => status.DebugException?.GetBaseException() switch
-    {
-        null => status.Detail,
-        TimeoutException => "no connection within the time for it.",
-        ObjectDisposedException or HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded } =>
-            "the connection ended at once; see that an API port of gRPC over HTTP/2 listens there.",
-        var deepest => deepest.Message,
-    };
+    private static string WordsOf(Status status) =>
+        status.DebugException?.GetBaseException() switch
+        {
+            null => status.Detail,
+            TimeoutException => "no connection within the time for it.",
+            ObjectDisposedException or HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded } =>
+                "the connection ended at once; see that an API port of gRPC over HTTP/2 listens there.",
+            var deepest => deepest.Message,
+        };
 }

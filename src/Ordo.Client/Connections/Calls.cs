@@ -7,46 +7,75 @@ namespace Ordo.Client.Connections;
 /// <summary>Calls with one answer: tried on one member after another until the client's time-out.</summary>
 internal sealed class Calls(MemberLinks links, ClientSettings settings, CancellationToken closing)
 {
-    public static readonly MemberMethod<DescribeRequest, DescribeReply> Describe = static (member, request, options) => member.Cluster.DescribeAsync(request, options);
+    public static readonly MemberMethod<DescribeRequest, DescribeReply> Describe = static (member, request, options) =>
+        member.Cluster.DescribeAsync(request, options);
 
-    public static readonly MemberMethod<OpenSessionRequest, OpenSessionReply> OpenSession = static (member, request, options) => member.Sequences.OpenSessionAsync(request, options);
+    public static readonly MemberMethod<OpenSessionRequest, OpenSessionReply> OpenSession = static (
+        member,
+        request,
+        options
+    ) => member.Sequences.OpenSessionAsync(request, options);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     public TimeSpan Deadline => settings.Now + settings.Timeout;
 
     /// <summary>A read, which may be asked any number of times.</summary>
-    public async Task<TReply> ReadAsync<TRequest, TReply>(MemberMethod<TRequest, TReply> method, TRequest request, CancellationToken cancellation)
+    public async Task<TReply> ReadAsync<TRequest, TReply>(
+        MemberMethod<TRequest, TReply> method,
+        TRequest request,
+        CancellationToken cancellation
+    )
     {
         ObjectDisposedException.ThrowIf(closing.IsCancellationRequested, typeof(OrdoClient));
         return await TryAsync(method, request, Deadline, static _ => { }, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>The cluster as a member describes it; that none answers is told as soon as all that are known have failed.</summary>
+    /// <summary>
+    /// The cluster as a member describes it; that none answers is told as soon as all that are known have failed.
+    /// </summary>
     public async Task<DescribeReply> DescribeNowAsync(CancellationToken cancellation)
     {
         ObjectDisposedException.ThrowIf(closing.IsCancellationRequested, typeof(OrdoClient));
-        return await TryAsync(Describe, new DescribeRequest(), Deadline, static _ => { }, cancellation, waits: false).ConfigureAwait(false);
+        return await TryAsync(Describe, new DescribeRequest(), Deadline, static _ => { }, cancellation, waits: false)
+            .ConfigureAwait(false);
     }
 
-    public async Task<TReply?> FindAsync<TRequest, TReply>(MemberMethod<TRequest, TReply> method, TRequest request, CancellationToken cancellation)
+    public async Task<TReply?> FindAsync<TRequest, TReply>(
+        MemberMethod<TRequest, TReply> method,
+        TRequest request,
+        CancellationToken cancellation
+    )
         where TReply : class
     {
         try
         {
             return await ReadAsync(method, request, cancellation).ConfigureAwait(false);
         }
-        catch (OrdoRefusedException refused) when (refused.Refusal is OrdoRefusal.UnknownSequence or OrdoRefusal.UnknownTopic or OrdoRefusal.NoMessage)
+        catch (OrdoRefusedException refused)
+            when (refused.Refusal is OrdoRefusal.UnknownSequence or OrdoRefusal.UnknownTopic or OrdoRefusal.NoMessage)
         {
             return null;
         }
     }
 
-    /// <summary>Asks until there is an answer; who does not wait is told at once when all members have failed.</summary>
-    /// <param name="onFailure">Hears of each attempt that failed or was given up, and may end the trying with an exception.</param>
-    /// <exception cref="OrdoNotDoneException">There is none; what failed attempts left open is for the caller to say.</exception>
+    /// <summary>
+    /// Asks until there is an answer; who does not wait is told at once when all members have failed.
+    /// </summary>
+    /// <param name="onFailure">
+    /// Hears of each attempt that failed or was given up, and may end the trying with an exception.
+    /// </param>
+    /// <exception cref="OrdoNotDoneException">
+    /// There is none; what failed attempts left open is for the caller to say.
+    /// </exception>
     public async Task<TReply> TryAsync<TRequest, TReply>(
-        MemberMethod<TRequest, TReply> method, TRequest request, TimeSpan deadline, Action<CallException> onFailure, CancellationToken cancellation, bool waits = true)
+        MemberMethod<TRequest, TReply> method,
+        TRequest request,
+        TimeSpan deadline,
+        Action<CallException> onFailure,
+        CancellationToken cancellation,
+        bool waits = true
+    )
     {
         using var ends = CancellationTokenSource.CreateLinkedTokenSource(cancellation, closing);
         try
@@ -79,7 +108,11 @@ internal sealed class Calls(MemberLinks links, ClientSettings settings, Cancella
         {
             cancellation.ThrowIfCancellationRequested();
             throw new OrdoNotDoneException(
-                closing.IsCancellationRequested ? "The client was closed before the call began." : $"Other calls were not done {WithinTime}, and this one waited for them.", ended);
+                closing.IsCancellationRequested
+                    ? "The client was closed before the call began."
+                    : $"Other calls were not done {WithinTime}, and this one waited for them.",
+                ended
+            );
         }
     }
 
@@ -95,7 +128,17 @@ internal sealed class Calls(MemberLinks links, ClientSettings settings, Cancella
         try
         {
             var requests = open.Select(session => new CloseSessionRequest { SessionId = session });
-            await Task.WhenAll(requests.Select(request => link.Channel.CallAsync(static (member, request, options) => member.Sequences.CloseSessionAsync(request, options), request, settings.EndTimeout, CancellationToken.None))).ConfigureAwait(false);
+            await Task.WhenAll(
+                    requests.Select(request =>
+                        link.Channel.CallAsync(
+                            static (member, request, options) => member.Sequences.CloseSessionAsync(request, options),
+                            request,
+                            settings.EndTimeout,
+                            CancellationToken.None
+                        )
+                    )
+                )
+                .ConfigureAwait(false);
         }
         catch (CallException)
         {
@@ -104,7 +147,9 @@ internal sealed class Calls(MemberLinks links, ClientSettings settings, Cancella
     }
 
     /// <summary>The connection for a call that stays open; null when an attempt to make one failed.</summary>
-    /// <exception cref="OrdoNotDoneException">There is none within the time, or another attempt is of no use.</exception>
+    /// <exception cref="OrdoNotDoneException">
+    /// There is none within the time, or another attempt is of no use.
+    /// </exception>
     public async Task<MemberLink?> ConnectAsync(TimeSpan deadline, CancellationToken cancellation)
     {
         ObjectDisposedException.ThrowIf(closing.IsCancellationRequested, typeof(OrdoClient));
@@ -120,9 +165,15 @@ internal sealed class Calls(MemberLinks links, ClientSettings settings, Cancella
     }
 
     private async Task<TReply> RepeatAsync<TRequest, TReply>(
-        MemberMethod<TRequest, TReply> method, TRequest request, TimeSpan deadline, Action<CallException> onFailure, bool waits, CancellationToken ends)
+        MemberMethod<TRequest, TReply> method,
+        TRequest request,
+        TimeSpan deadline,
+        Action<CallException> onFailure,
+        bool waits,
+        CancellationToken ends
+    )
     {
-        for (var wasSent = false; ;)
+        for (var wasSent = false; ; )
         {
             var link = await LinkAsync(deadline, waits, ends).ConfigureAwait(false);
             if (link is null)
@@ -161,7 +212,9 @@ internal sealed class Calls(MemberLinks links, ClientSettings settings, Cancella
         }
     }
 
-    /// <summary>The connection; null when an attempt to make one failed, and an exception when another one is of no use.</summary>
+    /// <summary>
+    /// The connection; null when an attempt to make one failed, and an exception when another one is of no use.
+    /// </summary>
     private async Task<MemberLink?> LinkAsync(TimeSpan deadline, bool waits, CancellationToken ends)
     {
         ends.ThrowIfCancellationRequested();
@@ -179,7 +232,9 @@ internal sealed class Calls(MemberLinks links, ClientSettings settings, Cancella
         try
         {
             var link = await links.TryGetAsync().AsTask().WaitAsync(left, settings.Clock, ends).ConfigureAwait(false);
-            return link is null && ((OrdoException?)links.WrongCluster ?? links.Untrusted) is { } hopeless ? throw hopeless : link;
+            return link is null && ((OrdoException?)links.WrongCluster ?? links.Untrusted) is { } hopeless
+                ? throw hopeless
+                : link;
         }
         catch (TimeoutException)
         {
@@ -190,17 +245,24 @@ internal sealed class Calls(MemberLinks links, ClientSettings settings, Cancella
     private void NoteOutcome(MemberLink link, object? request)
     {
         // What a member says without asking the others does not show that it is of use.
-        if (request is not (DescribeRequest
-            or GetRequest { Level: Protocol.V1.ReadLevel.Local }
-            or GetKeyRequest { Level: Protocol.V1.ReadLevel.Local }
-            or ListRequest { Level: Protocol.V1.ReadLevel.Local }
-            or GetTopicRequest { Level: Protocol.V1.ReadLevel.Local }))
+        if (
+            request
+            is not (
+                DescribeRequest
+                or GetRequest { Level: Protocol.V1.ReadLevel.Local }
+                or GetKeyRequest { Level: Protocol.V1.ReadLevel.Local }
+                or ListRequest { Level: Protocol.V1.ReadLevel.Local }
+                or GetTopicRequest { Level: Protocol.V1.ReadLevel.Local }
+            )
+        )
         {
             links.Answered(link);
         }
     }
 
-    /// <summary>Leaves a connection that failed, and lets a member that answers that it does not do it now be asked again.</summary>
+    /// <summary>
+    /// Leaves a connection that failed, and lets a member that answers that it does not do it now be asked again.
+    /// </summary>
     public void NoteFailure(MemberLink link, CallException failure, bool isOwnLimit)
     {
         if (failure.Reason.Length > 0)

@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace Ordo.Client.Connections;
 
-/// <summary>Where the API of a member is: <c>host:port</c>, <c>http://host:port</c> or <c>https://host:port</c>.</summary>
+/// <summary>
+/// Where the API of a member is: <c>host:port</c>, <c>http://host:port</c> or <c>https://host:port</c>.
+/// </summary>
 internal static class MemberAddress
 {
     /// <summary>What <c>ordo up</c> starts when nothing else is asked for.</summary>
@@ -13,12 +15,17 @@ internal static class MemberAddress
         var whole = text?.Contains("://", StringComparison.Ordinal) == true ? text : $"http://{text}";
         _ = Uri.TryCreate(whole.Trim(), UriKind.Absolute, out var uri);
         address = uri!;
-        return uri is { Scheme: "http" or "https", PathAndQuery: "/", Fragment: "", UserInfo: "" } && HasPort(whole, uri);
+        return uri is { Scheme: "http" or "https", PathAndQuery: "/", Fragment: "", UserInfo: "" }
+            && HasPort(whole, uri);
     }
 
-    /// <summary>The other members' addresses come without a scheme: they speak what the member that told them speaks.</summary>
-    public static bool TryParse(string text, Uri toldBy, out Uri address) => TryParse($"{toldBy.Scheme}://{text}", out address);
+    /// <summary>
+    /// The other members' addresses come without a scheme: they speak what the member that told them speaks.
+    /// </summary>
+    public static bool TryParse(string text, Uri toldBy, out Uri address) =>
+        TryParse($"{toldBy.Scheme}://{text}", out address);
 
     // The scheme's default port would be taken without a word, and no member listens there.
-    private static bool HasPort(string whole, Uri uri) => whole.TrimEnd('/').EndsWith($":{uri.Port.ToString(CultureInfo.InvariantCulture)}", StringComparison.Ordinal);
+    private static bool HasPort(string whole, Uri uri) =>
+        whole.TrimEnd('/').EndsWith($":{uri.Port.ToString(CultureInfo.InvariantCulture)}", StringComparison.Ordinal);
 }

@@ -1,7 +1,9 @@
 namespace Ordo.Client.Connections;
 
 /// <summary>The members that a client knows, which one it tries next, and when. Not safe for several threads.</summary>
-/// <remarks>Waits are random below a bound that doubles: clients who lost the same member do not come back together.</remarks>
+/// <remarks>
+/// Waits are random below a bound that doubles: clients who lost the same member do not come back together.
+/// </remarks>
 internal sealed class MemberBook(Random random, TimeSpan maxBackoff)
 {
     private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(20);
@@ -16,12 +18,19 @@ internal sealed class MemberBook(Random random, TimeSpan maxBackoff)
     private TimeSpan _restsUntil;
 
     /// <summary>Why no member can be used any more, in one sentence; null while one can.</summary>
-    public string? AllExcluded => _entries.Count > 0 && _entries.Values.All(entry => entry.Excluded is not null) ? _entries.Values.First().Excluded : null;
+    public string? AllExcluded =>
+        _entries.Count > 0 && _entries.Values.All(entry => entry.Excluded is not null)
+            ? _entries.Values.First().Excluded
+            : null;
 
-    /// <summary>Whether the last attempts at all usable members ended in TLS: that does not pass while a caller waits.</summary>
-    public bool AllUntrusted => _entries.Values.Where(entry => entry.Excluded is null).All(entry => entry.UntrustedInARow >= SurelyUntrusted);
+    /// <summary>
+    /// Whether the last attempts at all usable members ended in TLS: that does not pass while a caller waits.
+    /// </summary>
+    public bool AllUntrusted =>
+        _entries.Values.Where(entry => entry.Excluded is null).All(entry => entry.UntrustedInARow >= SurelyUntrusted);
 
     public IEnumerable<Uri> Addresses => _entries.Keys;
+
     public void Add(Uri address) => _entries.TryAdd(address, new Entry());
 
     /// <summary>The member to try next and how long to wait before that; null when none may be used.</summary>
@@ -50,7 +59,9 @@ internal sealed class MemberBook(Random random, TimeSpan maxBackoff)
         return best is null ? null : (best, earliest - now);
     }
 
-    /// <summary>The member gave somebody an outcome. That it takes connections is not enough: it may do nothing else.</summary>
+    /// <summary>
+    /// The member gave somebody an outcome. That it takes connections is not enough: it may do nothing else.
+    /// </summary>
     public void Succeeded(Uri address)
     {
         var entry = _entries[address];
@@ -58,7 +69,9 @@ internal sealed class MemberBook(Random random, TimeSpan maxBackoff)
         entry.NotBefore = default;
     }
 
-    /// <summary>The connection to the member was lost or given up: no member is tried before a short random rest.</summary>
+    /// <summary>
+    /// The connection to the member was lost or given up: no member is tried before a short random rest.
+    /// </summary>
     public void Lost(Uri address, TimeSpan now)
     {
         _restsUntil = now + (LongestRest * random.NextDouble());
@@ -69,7 +82,10 @@ internal sealed class MemberBook(Random random, TimeSpan maxBackoff)
     public void Failed(Uri address, TimeSpan now, bool isUntrusted = false)
     {
         var entry = _entries[address];
-        var bound = Math.Min(FirstBackoff.TotalMilliseconds * Math.Pow(2, Math.Min(entry.Failures, 20)), maxBackoff.TotalMilliseconds);
+        var bound = Math.Min(
+            FirstBackoff.TotalMilliseconds * Math.Pow(2, Math.Min(entry.Failures, 20)),
+            maxBackoff.TotalMilliseconds
+        );
         entry.Failures++;
         entry.UntrustedInARow = isUntrusted ? entry.UntrustedInARow + 1 : 0;
 

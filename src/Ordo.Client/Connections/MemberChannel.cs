@@ -39,8 +39,13 @@ internal sealed class MemberChannel : IDisposable
             connections.SslOptions.ClientCertificates = [certificate];
         }
 
-        _channel = GrpcChannel.ForAddress(address, new GrpcChannelOptions { HttpHandler = new SentNotes(connections), DisposeHttpClient = true });
-        var calls = settings.Token is not { Length: > 0 } token ? _channel.CreateCallInvoker() : _channel.Intercept(headers => With(headers, token));
+        _channel = GrpcChannel.ForAddress(
+            address,
+            new GrpcChannelOptions { HttpHandler = new SentNotes(connections), DisposeHttpClient = true }
+        );
+        var calls = settings.Token is not { Length: > 0 } token
+            ? _channel.CreateCallInvoker()
+            : _channel.Intercept(headers => With(headers, token));
         Cluster = new Cluster.ClusterClient(calls);
         Sequences = new Sequences.SequencesClient(calls);
         Registers = new Registers.RegistersClient(calls);
@@ -55,8 +60,15 @@ internal sealed class MemberChannel : IDisposable
 
     /// <summary>One message there, one back.</summary>
     /// <exception cref="CallException">It did not end well, or the channel was closed before.</exception>
-    /// <exception cref="OperationCanceledException">Its inner <see cref="CallException"/> tells whether the request had left.</exception>
-    public async Task<TReply> CallAsync<TRequest, TReply>(MemberMethod<TRequest, TReply> method, TRequest request, TimeSpan limit, CancellationToken cancellation)
+    /// <exception cref="OperationCanceledException">
+    /// Its inner <see cref="CallException"/> tells whether the request had left.
+    /// </exception>
+    public async Task<TReply> CallAsync<TRequest, TReply>(
+        MemberMethod<TRequest, TReply> method,
+        TRequest request,
+        TimeSpan limit,
+        CancellationToken cancellation
+    )
     {
         using var late = new CancellationTokenSource(limit, _clock);
         using var ends = CancellationTokenSource.CreateLinkedTokenSource(cancellation, late.Token);
@@ -73,9 +85,16 @@ internal sealed class MemberChannel : IDisposable
         catch (RpcException failure)
         {
             var ended = failure.StatusCode == StatusCode.Cancelled && ends.IsCancellationRequested;
-            var told = ended ? new CallException(StatusCode.DeadlineExceeded, "The call took longer than it may.", failure) : new CallException(failure);
-            told = sent.End() && !told.IsRefusedStream ? told : new CallException(told.Code, told.Message, told) { WasSent = false };
-            throw ended && cancellation.IsCancellationRequested ? new OperationCanceledException(told.Message, told, cancellation) : told;
+            var told = ended
+                ? new CallException(StatusCode.DeadlineExceeded, "The call took longer than it may.", failure)
+                : new CallException(failure);
+            told =
+                sent.End() && !told.IsRefusedStream
+                    ? told
+                    : new CallException(told.Code, told.Message, told) { WasSent = false };
+            throw ended && cancellation.IsCancellationRequested
+                ? new OperationCanceledException(told.Message, told, cancellation)
+                : told;
         }
     }
 
@@ -104,10 +123,12 @@ internal sealed class MemberChannel : IDisposable
         _socket?.Dispose();
     }
 
-    private static Metadata With(Metadata headers, string token) => [.. headers, new Metadata.Entry("authorization", $"Bearer {token}")];
+    private static Metadata With(Metadata headers, string token) =>
+        [.. headers, new Metadata.Entry("authorization", $"Bearer {token}")];
 
     /// <summary>Somebody else found the member broken a moment ago, and nothing of this call has left.</summary>
-    private static CallException Closed(ObjectDisposedException cause) => new(StatusCode.Unavailable, "its connection was closed.", cause) { WasSent = false };
+    private static CallException Closed(ObjectDisposedException cause) =>
+        new(StatusCode.Unavailable, "its connection was closed.", cause) { WasSent = false };
 
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
     {
@@ -117,7 +138,9 @@ internal sealed class MemberChannel : IDisposable
             ObjectDisposedException.ThrowIf(_closed, this);
             socket = _socket = _socket is null
                 ? new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }
-                : throw new IOException("The connection is closed, and another one is only made to a member that was asked who it is.");
+                : throw new IOException(
+                    "The connection is closed, and another one is only made to a member that was asked who it is."
+                );
         }
 
         try
@@ -134,4 +157,8 @@ internal sealed class MemberChannel : IDisposable
 }
 
 /// <summary>One of a member's methods with one answer.</summary>
-internal delegate AsyncUnaryCall<TReply> MemberMethod<TRequest, TReply>(MemberChannel member, TRequest request, CallOptions options);
+internal delegate AsyncUnaryCall<TReply> MemberMethod<TRequest, TReply>(
+    MemberChannel member,
+    TRequest request,
+    CallOptions options
+);

@@ -4,8 +4,12 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Connections;
 
-/// <summary>The way to the cluster: one connection to one member for all that the client does, and another one when it breaks.</summary>
-/// <remarks>Only those who need it make it connect, so that an idle client leaves a cluster that is down alone.</remarks>
+/// <summary>
+/// The way to the cluster: one connection to one member for all that the client does, and another one when it breaks.
+/// </summary>
+/// <remarks>
+/// Only those who need it make it connect, so that an idle client leaves a cluster that is down alone.
+/// </remarks>
 internal sealed partial class MemberLinks : IAsyncDisposable
 {
     // Above the rest after a lost connection and the wait after a first failure.
@@ -49,16 +53,24 @@ internal sealed partial class MemberLinks : IAsyncDisposable
         }
     }
 
-    /// <summary>What a member said of itself whose cluster is not formed; null when the last attempt found none such.</summary>
+    /// <summary>
+    /// What a member said of itself whose cluster is not formed; null when the last attempt found none such.
+    /// </summary>
     public DescribeReply? Unformed { get; private set; }
 
-    /// <summary>Set once no member may be used: the members listed belong to several clusters, or to another one than named.</summary>
+    /// <summary>
+    /// Set once no member may be used: the members listed belong to several clusters, or to another one than named.
+    /// </summary>
     public OrdoRefusedException? WrongCluster { get; private set; }
 
-    /// <summary>Set while no member is trusted: their certificates, or what this program trusts, must change first.</summary>
+    /// <summary>
+    /// Set while no member is trusted: their certificates, or what this program trusts, must change first.
+    /// </summary>
     public OrdoNotDoneException? Untrusted { get; private set; }
 
-    /// <summary>Whether a member may be tried within a moment; false when all that are known have just failed.</summary>
+    /// <summary>
+    /// Whether a member may be tried within a moment; false when all that are known have just failed.
+    /// </summary>
     public bool MayTryNow
     {
         get
@@ -70,7 +82,9 @@ internal sealed partial class MemberLinks : IAsyncDisposable
         }
     }
 
-    /// <summary>The connection, made now if there is none; null when one attempt failed. The next attempt waits as it must.</summary>
+    /// <summary>
+    /// The connection, made now if there is none; null when one attempt failed. The next attempt waits as it must.
+    /// </summary>
     public ValueTask<MemberLink?> TryGetAsync()
     {
         lock (_lock)
@@ -125,7 +139,9 @@ internal sealed partial class MemberLinks : IAsyncDisposable
         }
     }
 
-    /// <summary>Notes that a member answered, and did not do it; one that does nothing for anybody is left for another one.</summary>
+    /// <summary>
+    /// Notes that a member answered, and did not do it; one that does nothing for anybody is left for another one.
+    /// </summary>
     public void Refused(MemberLink link)
     {
         if (link.NoteRefusal(_settings.Now))
@@ -218,7 +234,12 @@ internal sealed partial class MemberLinks : IAsyncDisposable
         }
         catch (CallException failure)
         {
-            Note(address, failure.Message, failure.IsOfTls || failure.Code == StatusCode.Unauthenticated, failure.Code == StatusCode.Unauthenticated);
+            Note(
+                address,
+                failure.Message,
+                failure.IsOfTls || failure.Code == StatusCode.Unauthenticated,
+                failure.Code == StatusCode.Unauthenticated
+            );
             return null;
         }
         finally
@@ -256,7 +277,10 @@ internal sealed partial class MemberLinks : IAsyncDisposable
             _book.Exclude(address, reason);
             if (_book.AllExcluded is { } all)
             {
-                WrongCluster ??= new OrdoRefusedException(OrdoRefusal.WrongCluster, $"{all} List the members of the cluster that is meant.");
+                WrongCluster ??= new OrdoRefusedException(
+                    OrdoRefusal.WrongCluster,
+                    $"{all} List the members of the cluster that is meant."
+                );
             }
         }
 
@@ -264,17 +288,24 @@ internal sealed partial class MemberLinks : IAsyncDisposable
         return reason;
     }
 
-    /// <summary>Finds, before the first id, listed members of another cluster: with them nobody can say which cluster is meant.</summary>
+    /// <summary>
+    /// Finds, before the first id, listed members of another cluster: with them nobody can say which cluster is meant.
+    /// </summary>
     private async Task CompareListedAsync(Uri address, Guid cluster, DescribeReply member)
     {
-        var known = member.Members.Select(each => MemberAddress.TryParse(each.Address, address, out var at) ? at : null).Append(address).ToHashSet();
-        var others = await Task.WhenAll(_listed.Where(each => !known.Contains(each)).Select(ClusterOfAsync)).ConfigureAwait(false);
+        var known = member
+            .Members.Select(each => MemberAddress.TryParse(each.Address, address, out var at) ? at : null)
+            .Append(address)
+            .ToHashSet();
+        var others = await Task.WhenAll(_listed.Where(each => !known.Contains(each)).Select(ClusterOfAsync))
+            .ConfigureAwait(false);
         var strangers = others.Where(other => other.Cluster is { } theirs && theirs != cluster).ToList();
         if (strangers.Count > 0)
         {
             WrongCluster = new OrdoRefusedException(
                 OrdoRefusal.WrongCluster,
-                $"The endpoints belong to several clusters: {Shown(address)} to {cluster}, {Shown(strangers[0].Address)} to {strangers[0].Cluster}. List the members of one, or set ClusterId.");
+                $"The endpoints belong to several clusters: {Shown(address)} to {cluster}, {Shown(strangers[0].Address)} to {strangers[0].Cluster}. List the members of one, or set ClusterId."
+            );
         }
     }
 
@@ -322,16 +353,23 @@ internal sealed partial class MemberLinks : IAsyncDisposable
         lock (_lock)
         {
             _book.Failed(address, _settings.Now, isUntrusted);
-            LastFailure = reason.StartsWith(Shown(address), StringComparison.Ordinal) ? reason : $"{Shown(address)}: {reason}";
-            Untrusted = _book.AllUntrusted && isUnknown ? new OrdoRefusedException(OrdoRefusal.NotAllowed, LastFailure)
-                : _book.AllUntrusted ? new OrdoNotDoneException($"No member is trusted: a certificate must be for its member's address and have a root that this machine trusts (SSL_CERT_FILE names a file of roots). Last: {LastFailure}")
+            LastFailure = reason.StartsWith(Shown(address), StringComparison.Ordinal)
+                ? reason
+                : $"{Shown(address)}: {reason}";
+            Untrusted =
+                _book.AllUntrusted && isUnknown ? new OrdoRefusedException(OrdoRefusal.NotAllowed, LastFailure)
+                : _book.AllUntrusted
+                    ? new OrdoNotDoneException(
+                        $"No member is trusted: a certificate must be for its member's address and have a root that this machine trusts (SSL_CERT_FILE names a file of roots). Last: {LastFailure}"
+                    )
                 : null;
         }
 
         LogUnreachable(Shown(address), reason);
     }
 
-    private Task<DescribeReply> DescribeAsync(MemberChannel channel, TimeSpan limit) => channel.CallAsync(Calls.Describe, new DescribeRequest(), limit, _closing);
+    private Task<DescribeReply> DescribeAsync(MemberChannel channel, TimeSpan limit) =>
+        channel.CallAsync(Calls.Describe, new DescribeRequest(), limit, _closing);
 
     private static string Shown(Uri address) => address.GetLeftPart(UriPartial.Authority);
 

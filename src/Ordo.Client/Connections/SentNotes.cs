@@ -2,7 +2,9 @@ using System.Net;
 
 namespace Ordo.Client.Connections;
 
-/// <summary>Notes what gRPC does not tell: whether a connection took a call's request, so that a member may have seen it.</summary>
+/// <summary>
+/// Notes what gRPC does not tell: whether a connection took a call's request, so that a member may have seen it.
+/// </summary>
 internal sealed class SentNotes(HttpMessageHandler connections) : DelegatingHandler(connections)
 {
     private static readonly AsyncLocal<Note?> Current = new();
@@ -10,7 +12,10 @@ internal sealed class SentNotes(HttpMessageHandler connections) : DelegatingHand
     /// <summary>Begins the note of the call that is made next in this method.</summary>
     public static Note Begin() => Current.Value = new Note();
 
-    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    protected override Task<HttpResponseMessage> SendAsync(
+        HttpRequestMessage request,
+        CancellationToken cancellationToken
+    )
     {
         if (Current.Value is { } note && request.Content is { } content)
         {
@@ -48,10 +53,17 @@ internal sealed class SentNotes(HttpMessageHandler connections) : DelegatingHand
             }
         }
 
-        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) => SerializeToStreamAsync(stream, context, CancellationToken.None);
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
+            SerializeToStreamAsync(stream, context, CancellationToken.None);
 
-        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken) =>
-            _note.TrySend() ? _content.CopyToAsync(stream, context, cancellationToken) : Task.FromException(new OperationCanceledException("The call has ended."));
+        protected override Task SerializeToStreamAsync(
+            Stream stream,
+            TransportContext? context,
+            CancellationToken cancellationToken
+        ) =>
+            _note.TrySend()
+                ? _content.CopyToAsync(stream, context, cancellationToken)
+                : Task.FromException(new OperationCanceledException("The call has ended."));
 
         protected override bool TryComputeLength(out long length)
         {

@@ -3,7 +3,9 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Connections;
 
-/// <summary>Writes that are rare: one at a time in a session of their own, so that each is done once however often it is sent.</summary>
+/// <summary>
+/// Writes that are rare: one at a time in a session of their own, so that each is done once however often it is sent.
+/// </summary>
 #pragma warning disable CA1001 // The semaphore holds nothing to give back: nobody asks it for a wait handle.
 internal sealed class SessionWrites(Calls calls)
 #pragma warning restore CA1001
@@ -17,7 +19,11 @@ internal sealed class SessionWrites(Calls calls)
     /// <exception cref="OrdoNotDoneException">It was not done.</exception>
     /// <exception cref="OrdoUnknownException">It may have been done.</exception>
     public async Task<TReply> DoAsync<TRequest, TReply>(
-        MemberMethod<TRequest, TReply> method, TRequest request, Action<TRequest, SessionRequest> setSession, CancellationToken cancellation)
+        MemberMethod<TRequest, TReply> method,
+        TRequest request,
+        Action<TRequest, SessionRequest> setSession,
+        CancellationToken cancellation
+    )
     {
         var deadline = calls.Deadline;
         await calls.EnterAsync(_one, deadline, cancellation).ConfigureAwait(false);
@@ -27,11 +33,21 @@ internal sealed class SessionWrites(Calls calls)
             {
                 await OpenAsync(deadline, cancellation).ConfigureAwait(false);
                 _number++;
-                setSession(request, new SessionRequest { SessionId = Session, Number = _number, LowestAwaited = _number });
+                setSession(
+                    request,
+                    new SessionRequest
+                    {
+                        SessionId = Session,
+                        Number = _number,
+                        LowestAwaited = _number,
+                    }
+                );
                 var attempts = new Attempts();
                 try
                 {
-                    return await calls.TryAsync(method, request, deadline, attempts.Note, cancellation).ConfigureAwait(false);
+                    return await calls
+                        .TryAsync(method, request, deadline, attempts.Note, cancellation)
+                        .ConfigureAwait(false);
                 }
                 catch (SessionEndedException) when (!attempts.InDoubt)
                 {
@@ -40,11 +56,16 @@ internal sealed class SessionWrites(Calls calls)
                 catch (SessionEndedException)
                 {
                     Session = 0;
-                    throw new OrdoUnknownException("The session of the request ended while its outcome was not known: it may have been done.");
+                    throw new OrdoUnknownException(
+                        "The session of the request ended while its outcome was not known: it may have been done."
+                    );
                 }
                 catch (OrdoNotDoneException failure) when (attempts.InDoubt)
                 {
-                    throw new OrdoUnknownException($"The outcome was not seen: it may have been done. {failure.Message}", failure);
+                    throw new OrdoUnknownException(
+                        $"The outcome was not seen: it may have been done. {failure.Message}",
+                        failure
+                    );
                 }
             }
         }
@@ -58,7 +79,11 @@ internal sealed class SessionWrites(Calls calls)
     {
         if (Session == 0)
         {
-            Session = (await calls.TryAsync(Calls.OpenSession, new OpenSessionRequest(), deadline, static _ => { }, cancellation).ConfigureAwait(false)).SessionId;
+            Session = (
+                await calls
+                    .TryAsync(Calls.OpenSession, new OpenSessionRequest(), deadline, static _ => { }, cancellation)
+                    .ConfigureAwait(false)
+            ).SessionId;
             _number = 0;
         }
     }
@@ -78,7 +103,9 @@ internal sealed class SessionWrites(Calls calls)
             if (failure.Reason == Answers.AnswerDropped)
             {
                 // Ends the call: the cluster never will have the answer again.
-                throw new OrdoUnknownException("The cluster no longer has the answer of the request: it may have been done.");
+                throw new OrdoUnknownException(
+                    "The cluster no longer has the answer of the request: it may have been done."
+                );
             }
 
             if (Answers.RefusalOf(failure) is { } refused)

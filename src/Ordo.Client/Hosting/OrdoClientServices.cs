@@ -11,20 +11,31 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Ordo's client in a host's services.</summary>
 public static class OrdoClientServices
 {
-    /// <summary>Adds one <see cref="IOrdoClient"/> for the program, with the options of the configuration's section <c>Ordo</c>.</summary>
+    /// <summary>
+    /// Adds one <see cref="IOrdoClient"/> for the program, with the options of the configuration's section <c>Ordo</c>.
+    /// </summary>
     /// <remarks>Wrong options stop the host at its start, with key, value and what is allowed.</remarks>
     /// <param name="configure">Changes the options after the configuration; null for nothing.</param>
-    public static IServiceCollection AddOrdoClient(this IServiceCollection services, Action<OrdoClientOptions>? configure = null)
+    public static IServiceCollection AddOrdoClient(
+        this IServiceCollection services,
+        Action<OrdoClientOptions>? configure = null
+    )
     {
         AddOptions(services, Options.Options.DefaultName, OrdoClientOptions.SectionName, configure);
         services.TryAddSingleton<IOrdoClient>(provider => Create(provider, Options.Options.DefaultName));
         return services;
     }
 
-    /// <summary>Adds a client of one cluster out of several as a keyed service, with the options of <c>Ordo:{serviceKey}</c>.</summary>
+    /// <summary>
+    /// Adds a client of one cluster out of several as a keyed service, with the options of <c>Ordo:{serviceKey}</c>.
+    /// </summary>
     /// <param name="serviceKey">The name of the cluster in this program.</param>
     /// <param name="configure">Changes the options after the configuration; null for nothing.</param>
-    public static IServiceCollection AddKeyedOrdoClient(this IServiceCollection services, string serviceKey, Action<OrdoClientOptions>? configure = null)
+    public static IServiceCollection AddKeyedOrdoClient(
+        this IServiceCollection services,
+        string serviceKey,
+        Action<OrdoClientOptions>? configure = null
+    )
     {
         ArgumentException.ThrowIfNullOrEmpty(serviceKey);
         AddOptions(services, serviceKey, $"{OrdoClientOptions.SectionName}:{serviceKey}", configure);
@@ -32,17 +43,31 @@ public static class OrdoClientServices
         return services;
     }
 
-    /// <summary>Adds an <see cref="IReplica{TState}"/>: a state of your own that is the same in every process that adds it.</summary>
-    /// <remarks>It needs <c>AddOrdoClient()</c> or <c>AddOrdoMember()</c>. The host has started once it has joined.</remarks>
+    /// <summary>
+    /// Adds an <see cref="IReplica{TState}"/>: a state of your own that is the same in every process that adds it.
+    /// </summary>
+    /// <remarks>
+    /// It needs <c>AddOrdoClient()</c> or <c>AddOrdoMember()</c>. The host has started once it has joined.
+    /// </remarks>
     /// <param name="topic">The topic that its commands travel on, which nothing else should use.</param>
     /// <param name="options">Null for the defaults.</param>
-    /// <typeparam name="TState">The state: an <see cref="IReplicated{TCommand, TResult}"/> that JSON can save and load.</typeparam>
-    public static IServiceCollection AddReplica<TState>(this IServiceCollection services, string topic, ReplicaOptions? options = null)
+    /// <typeparam name="TState">
+    /// The state: an <see cref="IReplicated{TCommand, TResult}"/> that JSON can save and load.
+    /// </typeparam>
+    public static IServiceCollection AddReplica<TState>(
+        this IServiceCollection services,
+        string topic,
+        ReplicaOptions? options = null
+    )
         where TState : class, new()
     {
         ArgumentNullException.ThrowIfNull(services);
         services.AddSingleton(provider => new ReplicaService<TState>(
-            provider.GetRequiredService<IOrdoClient>(), topic, options ?? new ReplicaOptions(), provider.GetRequiredService<ILoggerFactory>()));
+            provider.GetRequiredService<IOrdoClient>(),
+            topic,
+            options ?? new ReplicaOptions(),
+            provider.GetRequiredService<ILoggerFactory>()
+        ));
         services.AddSingleton<IReplica<TState>>(provider => provider.GetRequiredService<ReplicaService<TState>>());
         return services.AddHostedService(provider => provider.GetRequiredService<ReplicaService<TState>>());
     }
@@ -51,22 +76,40 @@ public static class OrdoClientServices
     /// <param name="serviceKey">The key of the <see cref="IOrdoClient"/>; null for the one without.</param>
     /// <param name="failureStatus">What a failure counts as; null for unhealthy.</param>
     public static IHealthChecksBuilder AddOrdo(
-        this IHealthChecksBuilder builder, string name = "ordo", string? serviceKey = null, HealthStatus? failureStatus = null, IEnumerable<string>? tags = null)
+        this IHealthChecksBuilder builder,
+        string name = "ordo",
+        string? serviceKey = null,
+        HealthStatus? failureStatus = null,
+        IEnumerable<string>? tags = null
+    )
     {
         ArgumentNullException.ThrowIfNull(builder);
-        return builder.Add(new HealthCheckRegistration(
-            name,
-            provider => new OrdoHealthCheck(
-                serviceKey is null ? provider.GetRequiredService<IOrdoClient>() : provider.GetRequiredKeyedService<IOrdoClient>(serviceKey)),
-            failureStatus,
-            tags));
+        return builder.Add(
+            new HealthCheckRegistration(
+                name,
+                provider => new OrdoHealthCheck(
+                    serviceKey is null
+                        ? provider.GetRequiredService<IOrdoClient>()
+                        : provider.GetRequiredKeyedService<IOrdoClient>(serviceKey)
+                ),
+                failureStatus,
+                tags
+            )
+        );
     }
 
-    private static void AddOptions(IServiceCollection services, string name, string section, Action<OrdoClientOptions>? configure)
+    private static void AddOptions(
+        IServiceCollection services,
+        string name,
+        string section,
+        Action<OrdoClientOptions>? configure
+    )
     {
         ArgumentNullException.ThrowIfNull(services);
         var options = services.AddOptions<OrdoClientOptions>(name);
-        options.Configure<IServiceProvider>((bound, provider) => provider.GetService<IConfiguration>()?.GetSection(section).Bind(bound));
+        options.Configure<IServiceProvider>(
+            (bound, provider) => provider.GetService<IConfiguration>()?.GetSection(section).Bind(bound)
+        );
         if (configure is not null)
         {
             options.Configure(configure);
@@ -77,5 +120,8 @@ public static class OrdoClientServices
     }
 
     private static OrdoClient Create(IServiceProvider provider, string name) =>
-        new(provider.GetRequiredService<IOptionsMonitor<OrdoClientOptions>>().Get(name), provider.GetService<ILoggerFactory>());
+        new(
+            provider.GetRequiredService<IOptionsMonitor<OrdoClientOptions>>().Get(name),
+            provider.GetService<ILoggerFactory>()
+        );
 }

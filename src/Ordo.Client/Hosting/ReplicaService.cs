@@ -4,16 +4,29 @@ using Microsoft.Extensions.Logging;
 namespace Ordo.Client.Hosting;
 
 /// <summary>The replica of a program: it joins when the host starts, before the first request is taken.</summary>
-internal sealed class ReplicaService<TState>(IOrdoClient client, string topic, ReplicaOptions options, ILoggerFactory loggers) : IHostedService, IReplica<TState>
+internal sealed class ReplicaService<TState>(
+    IOrdoClient client,
+    string topic,
+    ReplicaOptions options,
+    ILoggerFactory loggers
+) : IHostedService, IReplica<TState>
     where TState : class, new()
 {
-    private readonly Replica<TState> _replica = new(client.Topic(topic), options with { Log = loggers.CreateLogger($"Ordo.Replica.{topic}") });
+    private readonly Replica<TState> _replica = new(
+        client.Topic(topic),
+        options with
+        {
+            Log = loggers.CreateLogger($"Ordo.Replica.{topic}"),
+        }
+    );
 
     public ITopic Topic => _replica.Topic;
 
     public long Offset => _replica.Offset;
 
-    /// <summary>Waits as long as the host lets it: programs that have a member in them start one after the other.</summary>
+    /// <summary>
+    /// Waits as long as the host lets it: programs that have a member in them start one after the other.
+    /// </summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         while (true)
@@ -36,8 +49,10 @@ internal sealed class ReplicaService<TState>(IOrdoClient client, string topic, R
 
     public Task SyncAsync(CancellationToken cancellationToken = default) => _replica.SyncAsync(cancellationToken);
 
-    public Task<TResult> SubmitAsync<TCommand, TResult>(TCommand command, CancellationToken cancellationToken = default) =>
-        _replica.SubmitAsync<TCommand, TResult>(command, cancellationToken);
+    public Task<TResult> SubmitAsync<TCommand, TResult>(
+        TCommand command,
+        CancellationToken cancellationToken = default
+    ) => _replica.SubmitAsync<TCommand, TResult>(command, cancellationToken);
 
     public ValueTask DisposeAsync() => _replica.DisposeAsync();
 }

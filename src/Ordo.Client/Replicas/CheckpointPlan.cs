@@ -2,7 +2,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Ordo.Client;
 
-/// <summary>When a replica saves the state for all: after so many commands or bytes, unless another one has just done so.</summary>
+/// <summary>
+/// When a replica saves the state for all: after so many commands or bytes, unless another one has just done so.
+/// </summary>
 internal sealed partial class CheckpointPlan(ITopic topic, ReplicaOptions options)
 {
     private const long EveryBytes = 8 * 1024 * 1024;
@@ -17,7 +19,16 @@ internal sealed partial class CheckpointPlan(ITopic topic, ReplicaOptions option
     {
         try
         {
-            await topic.CreateAsync(new TopicLimits(MaxMessages: 2L * options.CheckpointEvery, MaxBytes: 2 * EveryBytes, OnlyCovered: true), cancellation).ConfigureAwait(false);
+            await topic
+                .CreateAsync(
+                    new TopicLimits(
+                        MaxMessages: 2L * options.CheckpointEvery,
+                        MaxBytes: 2 * EveryBytes,
+                        OnlyCovered: true
+                    ),
+                    cancellation
+                )
+                .ConfigureAwait(false);
         }
         catch (OrdoRefusedException refused) when (refused.Refusal == OrdoRefusal.Differs)
         {
@@ -33,7 +44,10 @@ internal sealed partial class CheckpointPlan(ITopic topic, ReplicaOptions option
         return message.Offset >= _dueAt || _bytes >= Math.Max(EveryBytes, _stateBytes / 2);
     }
 
-    /// <summary>Saves the state, if no other replica has meanwhile. That it cannot be saved now is no harm: the next one will be.</summary>
+    /// <summary>
+    /// Saves the state, if no other replica has meanwhile. That it cannot be saved now is no harm: the next one will
+    /// be.
+    /// </summary>
     public async Task SaveAsync(long offset, Func<byte[]> save, CancellationToken cancellation)
     {
         try
@@ -66,6 +80,10 @@ internal sealed partial class CheckpointPlan(ITopic topic, ReplicaOptions option
         _dueAt = offset + options.CheckpointEvery + Random.Shared.NextInt64((options.CheckpointEvery / 4) + 1);
     }
 
-    [LoggerMessage(EventId = 14, Level = LogLevel.Warning, Message = "The state of {Topic} was not saved, and will be later: {Reason}")]
+    [LoggerMessage(
+        EventId = 14,
+        Level = LogLevel.Warning,
+        Message = "The state of {Topic} was not saved, and will be later: {Reason}"
+    )]
     private static partial void LogNotSaved(ILogger log, string topic, string reason);
 }

@@ -9,22 +9,33 @@ internal abstract class CommandsOf<TState>
     /// <summary>Finds the one pair of command and result that the state knows.</summary>
     public static CommandsOf<TState> Find()
     {
-        var kinds = typeof(TState).GetInterfaces().Where(each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(IReplicated<,>)).ToList();
+        var kinds = typeof(TState)
+            .GetInterfaces()
+            .Where(each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(IReplicated<,>))
+            .ToList();
         return kinds is [var kind]
-            ? (CommandsOf<TState>)Activator.CreateInstance(typeof(Typed<,>).MakeGenericType([typeof(TState), .. kind.GetGenericArguments()]))!
+            ? (CommandsOf<TState>)
+                Activator.CreateInstance(
+                    typeof(Typed<,>).MakeGenericType([typeof(TState), .. kind.GetGenericArguments()])
+                )!
             : throw new ArgumentException(
-                $"{typeof(TState).Name} must implement IReplicated<TCommand, TResult> once, not {kinds.Count} times; several commands can be one base type with [JsonDerivedType].");
+                $"{typeof(TState).Name} must implement IReplicated<TCommand, TResult> once, not {kinds.Count} times; several commands can be one base type with [JsonDerivedType]."
+            );
     }
 
-    /// <exception cref="JsonException">The command was written by a program that this one does not understand.</exception>
+    /// <exception cref="JsonException">
+    /// The command was written by a program that this one does not understand.
+    /// </exception>
     public abstract object? Read(ReadOnlySpan<byte> json, JsonSerializerOptions options);
 
     public abstract object? Apply(TState state, object? command);
 
     private sealed class Typed<TCommand, TResult> : CommandsOf<TState>
     {
-        public override object? Read(ReadOnlySpan<byte> json, JsonSerializerOptions options) => JsonSerializer.Deserialize<TCommand>(json, options);
+        public override object? Read(ReadOnlySpan<byte> json, JsonSerializerOptions options) =>
+            JsonSerializer.Deserialize<TCommand>(json, options);
 
-        public override object? Apply(TState state, object? command) => ((IReplicated<TCommand, TResult>)state).Apply((TCommand)command!);
+        public override object? Apply(TState state, object? command) =>
+            ((IReplicated<TCommand, TResult>)state).Apply((TCommand)command!);
     }
 }

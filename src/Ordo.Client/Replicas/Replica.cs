@@ -6,8 +6,9 @@ namespace Ordo.Client;
 
 /// <summary>One copy of a state: a reader of its topic that applies each message once (PROMISES 21).</summary>
 /// <remarks>
-/// One loop owns the state: it loads the newest checkpoint, reads on behind it, and begins anew when the history is gone or a command has
-/// left the state half changed. Reads take the same lock as a change, so that they see none half done, and never less than before.
+/// One loop owns the state: it loads the newest checkpoint, reads on behind it, and begins anew when the history is
+/// gone or a command has left the state half changed. Reads take the same lock as a change, so that they see none half
+/// done, and never less than before.
 /// </remarks>
 internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions options) : IReplica<TState>
     where TState : class, new()
@@ -53,7 +54,9 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
         {
             return _state is { } state && _next.Next >= _shown
                 ? read(state)
-                : throw new OrdoNotDoneException($"The replica of {topic.Name} has not joined yet, or is being built again. Retry after a moment.");
+                : throw new OrdoNotDoneException(
+                    $"The replica of {topic.Name} has not joined yet, or is being built again. Retry after a moment."
+                );
         }
     }
 
@@ -71,17 +74,24 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
         }
         catch (OrdoNotDoneException) when (_standsStill is { IsBeginning: false } still)
         {
-            await ReachedAsync(still.At with { Next = still.At.Next - 1 }).WaitAsync(cancellation).ConfigureAwait(false); // What can be had; the log says what to do.
+            await ReachedAsync(still.At with { Next = still.At.Next - 1 })
+                .WaitAsync(cancellation)
+                .ConfigureAwait(false); // What can be had; the log says what to do.
         }
     }
 
     public async Task SyncAsync(CancellationToken cancellationToken = default)
     {
         var found = await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
-        await ReachedAsync(new TopicPlace(found?.Last ?? 0, found?.Id ?? 0)).WaitAsync(cancellationToken).ConfigureAwait(false);
+        await ReachedAsync(new TopicPlace(found?.Last ?? 0, found?.Id ?? 0))
+            .WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
     }
 
-    public async Task<TResult> SubmitAsync<TCommand, TResult>(TCommand command, CancellationToken cancellationToken = default)
+    public async Task<TResult> SubmitAsync<TCommand, TResult>(
+        TCommand command,
+        CancellationToken cancellationToken = default
+    )
     {
         var id = $"{_self}-{Interlocked.Increment(ref _number)}";
         var applied = new TaskCompletionSource<object?>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -94,12 +104,19 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
                 throw Refusal(still);
             }
 
-            await topic.PublishAsync(JsonSerializer.SerializeToUtf8Bytes(command, options.Json), Type + id, cancellationToken: cancellationToken).ConfigureAwait(false);
+            await topic
+                .PublishAsync(
+                    JsonSerializer.SerializeToUtf8Bytes(command, options.Json),
+                    Type + id,
+                    cancellationToken: cancellationToken
+                )
+                .ConfigureAwait(false);
             return (TResult)(await applied.Task.WaitAsync(cancellationToken).ConfigureAwait(false))!;
         }
         catch (OrdoUnknownException) when (!applied.Task.IsFaulted)
         {
-            // Only its answer may have been lost: once this copy has all that there is, the command is here or not ordered so far.
+            // Only its answer may have been lost: once this copy has all that there is, the command is here or not
+            // ordered so far.
             await ((Task)SyncAsync(cancellationToken)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (applied.Task.IsCompletedSuccessfully)
             {
@@ -142,10 +159,15 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
                     continue;
                 }
             }
-            catch (OrdoException gone) when (gone is OrdoHistoryGoneException or OrdoRefusedException { Refusal: OrdoRefusal.UnknownTopic })
+            catch (OrdoException gone)
+                when (gone is OrdoHistoryGoneException or OrdoRefusedException { Refusal: OrdoRefusal.UnknownTopic })
             {
                 _state = null; // It was away for long: the newest checkpoint has what is gone, and perhaps what was submitted here. Or the topic was removed.
-                EndSubmitted(new OrdoUnknownException("This copy was behind, and has taken over a checkpoint: the command may have been applied."));
+                EndSubmitted(
+                    new OrdoUnknownException(
+                        "This copy was behind, and has taken over a checkpoint: the command may have been applied."
+                    )
+                );
                 continue;
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -171,14 +193,18 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
     {
         await _checkpoints.CreateTopicAsync(stop).ConfigureAwait(false);
         var checkpoint = await topic.GetCheckpointAsync(stop).ConfigureAwait(false);
-        var found = await topic.GetAsync(cancellationToken: stop).ConfigureAwait(false) ?? throw new OrdoNotDoneException("The topic was removed.");
+        var found = await topic.GetAsync(cancellationToken: stop).ConfigureAwait(false)
+            ?? throw new OrdoNotDoneException("The topic was removed.");
         var next = checkpoint?.Next ?? new TopicPlace(1, found.Id);
         TState? state;
         try
         {
-            state = checkpoint is not null ? JsonSerializer.Deserialize<TState>(checkpoint.State.Span, options.Json)
+            state =
+                checkpoint is not null ? JsonSerializer.Deserialize<TState>(checkpoint.State.Span, options.Json)
                 : found.First == 1 ? new TState()
-                : throw new NotSupportedException($"its first messages are gone, and no checkpoint stands for them; give such a topic limits with {nameof(TopicLimits.OnlyCovered)}.");
+                : throw new NotSupportedException(
+                    $"its first messages are gone, and no checkpoint stands for them; give such a topic limits with {nameof(TopicLimits.OnlyCovered)}."
+                );
         }
         catch (Exception failure) when (failure is JsonException or NotSupportedException)
         {
@@ -207,7 +233,10 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
             EndWaiting(new OrdoNotDoneException($"The topic {topic.Name} was removed, and created again."));
         }
 
-        if (_standsStill is { } still && (still.IsBeginning || still.At.Topic != next.Topic || still.At.Next < next.Next))
+        if (
+            _standsStill is { } still
+            && (still.IsBeginning || still.At.Topic != next.Topic || still.At.Next < next.Next)
+        )
         {
             _standsStill = null; // It was about something that this copy need not take any more.
         }
@@ -258,7 +287,10 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
             return false;
         }
 
-        if (message.Type.StartsWith(Type, StringComparison.Ordinal) && _submitted.TryGetValue(message.Type[Type.Length..], out var applied))
+        if (
+            message.Type.StartsWith(Type, StringComparison.Ordinal)
+            && _submitted.TryGetValue(message.Type[Type.Length..], out var applied)
+        )
         {
             applied.TrySetResult(result);
         }
@@ -357,20 +389,28 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
     /// <summary>Repeating is of no use before somebody does something.</summary>
     private OrdoRefusedException Refusal(StandStill still) => new(OrdoRefusal.Invalid, WordsOf(still), still.Cause);
 
-    private string WordsOf(StandStill still) => still.IsBeginning
-        ? $"The replica of {topic.Name} cannot begin at offset {still.At.Next} with this version of {typeof(TState).Name}: {still.Cause.Message}"
-        : $"The replica of {topic.Name} stands still at offset {still.At.Next}: {still.Cause.Message} Run a version that can apply it; or, if no replica has applied it, skip it (ordo topic skip {topic.Name} {still.At.Next}).";
+    private string WordsOf(StandStill still) =>
+        still.IsBeginning
+            ? $"The replica of {topic.Name} cannot begin at offset {still.At.Next} with this version of {typeof(TState).Name}: {still.Cause.Message}"
+            : $"The replica of {topic.Name} stands still at offset {still.At.Next}: {still.Cause.Message} Run a version that can apply it; or, if no replica has applied it, skip it (ordo topic skip {topic.Name} {still.At.Next}).";
 
     [LoggerMessage(EventId = 11, Level = LogLevel.Warning, Message = "The replica of {Topic} waits: {Reason}")]
     private static partial void LogWaits(ILogger log, string topic, string reason);
 
-    [LoggerMessage(EventId = 15, Level = LogLevel.Warning, Message =
-        "The topic {Topic} was removed, and created again: its replica begins again, with what there is up to offset {Offset}. What it held before is gone.")]
+    [LoggerMessage(
+        EventId = 15,
+        Level = LogLevel.Warning,
+        Message = "The topic {Topic} was removed, and created again: its replica begins again, with what there is up to offset {Offset}. What it held before is gone."
+    )]
     private static partial void LogBegins(ILogger log, string topic, long offset);
 
     [LoggerMessage(EventId = 12, Level = LogLevel.Error, Message = "{Words}")]
     private static partial void LogStandsStill(ILogger log, Exception cause, string words);
 
-    [LoggerMessage(EventId = 13, Level = LogLevel.Information, Message = "The replica of {Topic} goes on: offset {Offset} is skipped.")]
+    [LoggerMessage(
+        EventId = 13,
+        Level = LogLevel.Information,
+        Message = "The replica of {Topic} goes on: offset {Offset} is skipped."
+    )]
     private static partial void LogGoesOn(ILogger log, string topic, long offset);
 }

@@ -7,7 +7,9 @@ internal sealed class FrameWriter
 {
     private const int FullBytes = 512 * 1024; // Of messages: half of what members take in one frame. A longer message travels alone.
 
-    /// <summary>Stands beside what older members do not see: they would give ids of a sequence, and refuse this count.</summary>
+    /// <summary>
+    /// Stands beside what older members do not see: they would give ids of a sequence, and refuse this count.
+    /// </summary>
     private const uint NoCount = uint.MaxValue;
 
     private readonly List<NextItem> _items = [];
@@ -17,7 +19,10 @@ internal sealed class FrameWriter
 
     /// <summary>Whether there is room for what a request brings along; there always is for the first one.</summary>
     public bool HasRoomFor(PendingNext request) =>
-        request.Messages is not { } messages || messages is Issue || _bytes == 0 || _bytes + messages.CalculateSize() <= FullBytes;
+        request.Messages is not { } messages
+        || messages is Issue
+        || _bytes == 0
+        || _bytes + messages.CalculateSize() <= FullBytes;
 
     public void Begin(ulong session, ulong lowestAwaited)
     {
@@ -38,7 +43,10 @@ internal sealed class FrameWriter
         var item = _items[at];
         item.Number = request.Number;
         item.Name = request.Name;
-        item.Count = request.Messages is not null ? NoCount : request.Count == 1 ? 0 : (uint)request.Count;
+        item.Count =
+            request.Messages is not null ? NoCount
+            : request.Count == 1 ? 0
+            : (uint)request.Count;
         item.MustExist = request.MustExist;
         item.Key = request.Key ?? "";
         item.TraceParent = request.TraceParent ?? "";

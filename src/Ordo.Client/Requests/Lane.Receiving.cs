@@ -10,7 +10,9 @@ internal sealed partial class Lane
     private readonly Queue<(PendingNext Request, IdRange Ids, Exception? Failure)> _ended = new();
     private int _refusedSessions;
 
-    /// <summary>Runs the loop; when a fault of this library breaks it, who waits is told, and the next request starts it again.</summary>
+    /// <summary>
+    /// Runs the loop; when a fault of this library breaks it, who waits is told, and the next request starts it again.
+    /// </summary>
     private async Task RunAsync()
     {
         var serving = ServeWhileNeededAsync();
@@ -35,7 +37,8 @@ internal sealed partial class Lane
             {
                 await ServeAsync(link).ConfigureAwait(false);
             }
-            catch (Exception failure) when (_closing.IsCancellationRequested && failure is CallException or OperationCanceledException)
+            catch (Exception failure)
+                when (_closing.IsCancellationRequested && failure is CallException or OperationCanceledException)
             {
                 return;
             }
@@ -59,9 +62,19 @@ internal sealed partial class Lane
             _runs = false; // The next request starts the loop again, which must not find what is told below.
             answered = [.. _ended]; // Before the fault.
             _ended.Clear();
-            waiting = TakeOutLocked((_, request, _) => request.Doubts == 0
-                ? new OrdoNotDoneException("The client failed before the request had left. Ask again, and report the inner exception.", fault)
-                : new OrdoUnknownException($"The client failed while the request was under way: {request.Doubt}. Report the inner exception.", fault), now: 0);
+            waiting = TakeOutLocked(
+                (_, request, _) =>
+                    request.Doubts == 0
+                        ? new OrdoNotDoneException(
+                            "The client failed before the request had left. Ask again, and report the inner exception.",
+                            fault
+                        )
+                        : new OrdoUnknownException(
+                            $"The client failed while the request was under way: {request.Doubt}. Report the inner exception.",
+                            fault
+                        ),
+                now: 0
+            );
         }
 
         foreach (var (request, ids, failure) in answered)
@@ -115,13 +128,19 @@ internal sealed partial class Lane
         throw new CallException(StatusCode.Unavailable, "it ended the stream.");
     }
 
-    /// <summary>Opens the session; false when the member answers that it does not, and after a pause the loop comes again.</summary>
+    /// <summary>
+    /// Opens the session; false when the member answers that it does not, and after a pause the loop comes again.
+    /// </summary>
     /// <remarks>Such a connection is sound, and stays, so that nobody else's calls suffer.</remarks>
     private async Task<bool> OpenSessionAsync(MemberLink link)
     {
         try
         {
-            _session = (await link.Channel.CallAsync(Calls.OpenSession, new OpenSessionRequest(), _settings.StallTimeout, _closing).ConfigureAwait(false)).SessionId;
+            _session = (
+                await link
+                    .Channel.CallAsync(Calls.OpenSession, new OpenSessionRequest(), _settings.StallTimeout, _closing)
+                    .ConfigureAwait(false)
+            ).SessionId;
             _refusedSessions = 0;
             _links.Answered(link);
             return true;
@@ -169,7 +188,9 @@ internal sealed partial class Lane
         }
     }
 
-    /// <summary>Forgets the stream, and ends what was sent in a session that has ended: it cannot be asked for again.</summary>
+    /// <summary>
+    /// Forgets the stream, and ends what was sent in a session that has ended: it cannot be asked for again.
+    /// </summary>
     private void EndStream()
     {
         List<(PendingNext Request, Exception Failure)>? ended = null;
@@ -181,14 +202,19 @@ internal sealed partial class Lane
             {
                 _sessionIsLost = false;
                 _session = 0;
-                ended = TakeOutLocked(static (_, request, _) => request.Doubts > 0 ? SessionEnded(request) : null, now: 0);
+                ended = TakeOutLocked(
+                    static (_, request, _) => request.Doubts > 0 ? SessionEnded(request) : null,
+                    now: 0
+                );
             }
         }
 
         EndAll(ended);
     }
 
-    /// <summary>Takes the answers of one frame, and tells the callers; false when the stream is to end, for a new session.</summary>
+    /// <summary>
+    /// Takes the answers of one frame, and tells the callers; false when the stream is to end, for a new session.
+    /// </summary>
     private bool Take(NextReplyFrame frame, MemberLink link)
     {
         var isRefused = false;
@@ -270,7 +296,12 @@ internal sealed partial class Lane
 
                 break;
             case StatusCode.FailedPrecondition when item.Reason == Answers.AnswerDropped:
-                End(request, new OrdoUnknownException($"The cluster no longer has the answer of the request: {request.Doubt}. Give requests a key to be able to ask again."));
+                End(
+                    request,
+                    new OrdoUnknownException(
+                        $"The cluster no longer has the answer of the request: {request.Doubt}. Give requests a key to be able to ask again."
+                    )
+                );
                 break;
             default:
                 JudgeRefusal(request, item);
@@ -278,8 +309,8 @@ internal sealed partial class Lane
         }
     }
 
-    // A refusal that the cluster does not keep says only that this copy of the request was not done. While others may be under way, it is
-    // asked again with the same number, as it is when nothing is known.
+    // A refusal that the cluster does not keep says only that this copy of the request was not done. While others may
+    // be under way, it is asked again with the same number, as it is when nothing is known.
     private void JudgeRefusal(PendingNext request, NextItemReply item)
     {
         if (Answers.RefusalOf((StatusCode)item.Code, item.Reason, item.Detail) is not { } refused)
@@ -325,7 +356,8 @@ internal sealed partial class Lane
         }
 
         var pause = PauseAfter(request.Repeats++);
-        request.RepeatAt = _settings.Clock.GetTimestamp() + (long)(pause.TotalSeconds * _settings.Clock.TimestampFrequency);
+        request.RepeatAt =
+            _settings.Clock.GetTimestamp() + (long)(pause.TotalSeconds * _settings.Clock.TimestampFrequency);
     }
 
     /// <summary>A random pause below a bound that doubles with each repeat before.</summary>
@@ -335,7 +367,9 @@ internal sealed partial class Lane
         return TimeSpan.FromSeconds(bound * (0.5 + (_settings.Random.NextDouble() / 2)));
     }
 
-    /// <summary>Ends what waits when no member can be used any more; where only trust is missing, what was sent waits for it.</summary>
+    /// <summary>
+    /// Ends what waits when no member can be used any more; where only trust is missing, what was sent waits for it.
+    /// </summary>
     private void EndIfHopeless()
     {
         if (_links.WrongCluster is not { } wrong)
@@ -369,8 +403,12 @@ internal sealed partial class Lane
     }
 
     private static OrdoUnknownException MembersLost(PendingNext request) =>
-        new($"No member of the cluster is left while the outcome of the request is not known: {request.Doubt}. Give requests a key to be able to ask again.");
+        new(
+            $"No member of the cluster is left while the outcome of the request is not known: {request.Doubt}. Give requests a key to be able to ask again."
+        );
 
     private static OrdoUnknownException SessionEnded(PendingNext request) =>
-        new($"The session of the request ended while its outcome was not known: {request.Doubt}. Give requests a key to be able to ask again.");
+        new(
+            $"The session of the request ended while its outcome was not known: {request.Doubt}. Give requests a key to be able to ask again."
+        );
 }

@@ -22,7 +22,9 @@ internal sealed partial class Lane
         }
     }
 
-    /// <summary>Sends until nothing is left to send. There is one pump at a time: who sets <see cref="_pumps"/> starts it.</summary>
+    /// <summary>
+    /// Sends until nothing is left to send. There is one pump at a time: who sets <see cref="_pumps"/> starts it.
+    /// </summary>
     private async Task PumpAsync()
     {
         var breaks = true;
@@ -35,7 +37,14 @@ internal sealed partial class Lane
                     await stream.WriteAsync(frame).ConfigureAwait(false);
                     OrdoClientTelemetry.Repeated(_repeated);
                 }
-                catch (Exception failure) when (failure is RpcException or OperationCanceledException or InvalidOperationException or IOException or HttpRequestException)
+                catch (Exception failure)
+                    when (failure
+                            is RpcException
+                                or OperationCanceledException
+                                or InvalidOperationException
+                                or IOException
+                                or HttpRequestException
+                    )
                 {
                     if (!GoesOnAfter(stream))
                     {
@@ -55,7 +64,9 @@ internal sealed partial class Lane
         }
     }
 
-    /// <summary>Whether the next stream is there already, over which everything is sent again; the reader sees why one ended.</summary>
+    /// <summary>
+    /// Whether the next stream is there already, over which everything is sent again; the reader sees why one ended.
+    /// </summary>
     private bool GoesOnAfter(IClientStreamWriter<NextFrame> ended)
     {
         lock (_lock)
@@ -65,7 +76,9 @@ internal sealed partial class Lane
         }
     }
 
-    /// <summary>Makes the stream, whichever there is by now, give way to one that begins with everything that waits.</summary>
+    /// <summary>
+    /// Makes the stream, whichever there is by now, give way to one that begins with everything that waits.
+    /// </summary>
     /// <remarks>The pump broke by a fault of this library: what was in the frame may have left or not.</remarks>
     private void BreakOffPump()
     {
@@ -97,7 +110,11 @@ internal sealed partial class Lane
             _writer.Begin(_session, _window.Lowest);
             foreach (var request in _due)
             {
-                if (ReferenceEquals(_window.Find(request.Number), request) && request.RepeatAt != 0 && _writer.HasRoomFor(request))
+                if (
+                    ReferenceEquals(_window.Find(request.Number), request)
+                    && request.RepeatAt != 0
+                    && _writer.HasRoomFor(request)
+                )
                 {
                     request.RepeatAt = 0;
                     _repeatsWaiting--;

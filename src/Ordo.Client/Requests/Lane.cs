@@ -6,9 +6,10 @@ namespace Ordo.Client.Requests;
 
 /// <summary>One session and its stream: up to <see cref="RequestWindow.Size"/> callers at a time.</summary>
 /// <remarks>
-/// Callers put their requests into the window; one pump at a time sends what gathered while it sent the frame before, and a loop takes the
-/// answers. When the stream breaks, everything that waits is sent again over the next one with its number, and the cluster does each number
-/// once. Everything that is shared changes under one lock; callers are told outside it.
+/// Callers put their requests into the window; one pump at a time sends what gathered while it sent the frame before,
+/// and a loop takes the answers. When the stream breaks, everything that waits is sent again over the next one with its
+/// number, and the cluster does each number once. Everything that is shared changes under one lock; callers are told
+/// outside it.
 /// </remarks>
 internal sealed partial class Lane : IThreadPoolWorkItem
 {
@@ -112,7 +113,10 @@ internal sealed partial class Lane : IThreadPoolWorkItem
             if (request.Doubts == 0)
             {
                 Remove(request);
-                cancelled = new OperationCanceledException("The wait was cancelled before the request had left: nothing was done.", request.Token);
+                cancelled = new OperationCanceledException(
+                    "The wait was cancelled before the request had left: nothing was done.",
+                    request.Token
+                );
             }
             else
             {
@@ -123,7 +127,9 @@ internal sealed partial class Lane : IThreadPoolWorkItem
         request.EndWait(cancelled);
     }
 
-    /// <summary>Ends requests whose time is over, sends again what is due, and leaves a member that does not answer.</summary>
+    /// <summary>
+    /// Ends requests whose time is over, sends again what is due, and leaves a member that does not answer.
+    /// </summary>
     public void Tick(long now)
     {
         List<(PendingNext Request, Exception Failure)>? ended = null;
@@ -136,7 +142,10 @@ internal sealed partial class Lane : IThreadPoolWorkItem
                 return;
             }
 
-            ended = TakeOutLocked(static (lane, request, now) => request.Deadline <= now ? lane.TimeIsOver(request) : null, now);
+            ended = TakeOutLocked(
+                static (lane, request, now) => request.Deadline <= now ? lane.TimeIsOver(request) : null,
+                now
+            );
             if (_stream is not null && _window.Count > 0)
             {
                 stalled = _settings.Clock.GetElapsedTime(_lastAnswerAt, now) > _settings.StallTimeout ? _link : null;
@@ -170,7 +179,10 @@ internal sealed partial class Lane : IThreadPoolWorkItem
     }
 
     /// <summary>Takes those requests out of the window for which <paramref name="judge"/> has an exception.</summary>
-    private List<(PendingNext Request, Exception Failure)>? TakeOutLocked(Func<Lane, PendingNext, long, Exception?> judge, long now)
+    private List<(PendingNext Request, Exception Failure)>? TakeOutLocked(
+        Func<Lane, PendingNext, long, Exception?> judge,
+        long now
+    )
     {
         List<(PendingNext, Exception)>? ended = null;
         for (var number = _window.Lowest; number < _window.Next; number++)
@@ -184,9 +196,10 @@ internal sealed partial class Lane : IThreadPoolWorkItem
         return ended;
     }
 
-    private static OrdoException Closed(PendingNext request) => request.Doubts == 0
-        ? new OrdoNotDoneException("The client was closed before the request had left.")
-        : new OrdoUnknownException($"The client was closed while the request was under way: {request.Doubt}.");
+    private static OrdoException Closed(PendingNext request) =>
+        request.Doubts == 0
+            ? new OrdoNotDoneException("The client was closed before the request had left.")
+            : new OrdoUnknownException($"The client was closed while the request was under way: {request.Doubt}.");
 
     private static void EndAll(List<(PendingNext Request, Exception Failure)>? ended)
     {
@@ -205,10 +218,14 @@ internal sealed partial class Lane : IThreadPoolWorkItem
 
         var time = $"within {_settings.Timeout.TotalSeconds:0.###} s";
         return request.Doubts == 0
-            ? new OrdoNotDoneException($"No member took the request {time}: none of it was done. Last: {request.NotDone ?? _links.LastFailure}")
-            : new OrdoUnknownException(request.Key is null
-                ? $"The outcome was not seen {time}: {request.Doubt}. Give requests a key to be able to ask again."
-                : $"The outcome was not seen {time}: {request.Doubt}. Ask again with the same key to learn it.");
+            ? new OrdoNotDoneException(
+                $"No member took the request {time}: none of it was done. Last: {request.NotDone ?? _links.LastFailure}"
+            )
+            : new OrdoUnknownException(
+                request.Key is null
+                    ? $"The outcome was not seen {time}: {request.Doubt}. Give requests a key to be able to ask again."
+                    : $"The outcome was not seen {time}: {request.Doubt}. Ask again with the same key to learn it."
+            );
     }
 
     private bool Remove(PendingNext request)

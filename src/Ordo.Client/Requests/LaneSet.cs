@@ -24,7 +24,13 @@ internal sealed class LaneSet
         _settings = settings;
         _closing = closing;
         _timer = OwnContext.Start(() =>
-            settings.Clock.CreateTimer(static set => ((LaneSet)set!).Tick(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan));
+            settings.Clock.CreateTimer(
+                static set => ((LaneSet)set!).Tick(),
+                this,
+                Timeout.InfiniteTimeSpan,
+                Timeout.InfiniteTimeSpan
+            )
+        );
     }
 
     public int Running => _lanes.Count(lane => !lane.Running.IsCompleted);
@@ -96,7 +102,9 @@ internal sealed class LaneSet
 
             if (_lanes.Length == MaxLanes)
             {
-                failure = new OrdoNotDoneException($"{MaxLanes * RequestWindow.Size} requests of this client are under way. Wait for some of them first.");
+                failure = new OrdoNotDoneException(
+                    $"{MaxLanes * RequestWindow.Size} requests of this client are under way. Wait for some of them first."
+                );
                 return null;
             }
 

@@ -4,10 +4,12 @@ using Google.Protobuf;
 
 namespace Ordo.Client.Requests;
 
-/// <summary>One caller that waits for ids: what it asked for, and the source of its <see cref="ValueTask{TResult}"/>.</summary>
+/// <summary>
+/// One caller that waits for ids: what it asked for, and the source of its <see cref="ValueTask{TResult}"/>.
+/// </summary>
 /// <remarks>
-/// Its lane decides under the lane's lock who ends it, and ends it outside. It goes back to the pool when the caller has taken the result.
-/// Times are timestamps of the client's clock.
+/// Its lane decides under the lane's lock who ends it, and ends it outside. It goes back to the pool when the caller
+/// has taken the result. Times are timestamps of the client's clock.
 /// </remarks>
 internal sealed class PendingNext(RequestPool pool) : IValueTaskSource<IdRange>, IValueTaskSource<long>
 {
@@ -20,11 +22,14 @@ internal sealed class PendingNext(RequestPool pool) : IValueTaskSource<IdRange>,
     public string? Key { get; private set; }
     public bool MustExist { get; private set; }
 
-    /// <summary>What it publishes, one message or several, or for which documents it wants numbers; null when it asks for ids.</summary>
+    /// <summary>
+    /// What it publishes, one message or several, or for which documents it wants numbers; null when it asks for ids.
+    /// </summary>
     public IMessage? Messages { get; private set; }
 
     /// <summary>What is not known while its outcome is not.</summary>
-    public string Doubt => Messages is null or Protocol.V1.Issue ? "ids may have been given" : "the messages may have been published";
+    public string Doubt =>
+        Messages is null or Protocol.V1.Issue ? "ids may have been given" : "the messages may have been published";
 
     /// <summary>Why a member did not do it, as the last one said that was asked; null when none said so.</summary>
     public string? NotDone { get; set; }
@@ -35,7 +40,9 @@ internal sealed class PendingNext(RequestPool pool) : IValueTaskSource<IdRange>,
     public long Deadline { get; set; }
     public long StartedAt { get; private set; }
 
-    /// <summary>In how many places it may be done: how often it was sent, less the times a member said that it was not done.</summary>
+    /// <summary>
+    /// In how many places it may be done: how often it was sent, less the times a member said that it was not done.
+    /// </summary>
     public int Doubts { get; set; }
 
     public bool WasSent { get; set; }
@@ -55,7 +62,15 @@ internal sealed class PendingNext(RequestPool pool) : IValueTaskSource<IdRange>,
     public short Version => _source.Version;
 
     public void Start(
-        string name, int count, IMessage? messages, string? key, bool mustExist, long startedAt, long deadline, CancellationToken token)
+        string name,
+        int count,
+        IMessage? messages,
+        string? key,
+        bool mustExist,
+        long startedAt,
+        long deadline,
+        CancellationToken token
+    )
     {
         (Name, Count, Messages, Key, MustExist) = (name, count, messages, key, mustExist);
         (StartedAt, Deadline, Token) = (startedAt, deadline, token);
@@ -68,7 +83,10 @@ internal sealed class PendingNext(RequestPool pool) : IValueTaskSource<IdRange>,
     {
         if (Token.CanBeCanceled)
         {
-            _cancellation = Token.UnsafeRegister(static (state, _) => ((Watched)state!).Cancel(), new Watched(lane, this));
+            _cancellation = Token.UnsafeRegister(
+                static (state, _) => ((Watched)state!).Cancel(),
+                new Watched(lane, this)
+            );
         }
     }
 
@@ -98,8 +116,12 @@ internal sealed class PendingNext(RequestPool pool) : IValueTaskSource<IdRange>,
         }
     }
 
-    /// <summary>Detaches the caller, though its request is under way; <see cref="EndWait"/> then tells it the exception.</summary>
-    /// <remarks>Called under the lane's lock, so that nobody ends the request at the same time; the wait is ended outside.</remarks>
+    /// <summary>
+    /// Detaches the caller, though its request is under way; <see cref="EndWait"/> then tells it the exception.
+    /// </summary>
+    /// <remarks>
+    /// Called under the lane's lock, so that nobody ends the request at the same time; the wait is ended outside.
+    /// </remarks>
     public Exception Abandon()
     {
         _abandoned = new TaskCompletionSource<IdRange>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -109,23 +131,35 @@ internal sealed class PendingNext(RequestPool pool) : IValueTaskSource<IdRange>,
     public void EndWait(Exception cancelled) => _source.SetException(cancelled);
 
     IdRange IValueTaskSource<IdRange>.GetResult(short token) => Take(token);
+
     long IValueTaskSource<long>.GetResult(short token) => Take(token).First;
 
     ValueTaskSourceStatus IValueTaskSource<IdRange>.GetStatus(short token) => _source.GetStatus(token);
+
     ValueTaskSourceStatus IValueTaskSource<long>.GetStatus(short token) => _source.GetStatus(token);
 
-    void IValueTaskSource<IdRange>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _source.OnCompleted(continuation, state, token, flags);
+    void IValueTaskSource<IdRange>.OnCompleted(
+        Action<object?> continuation,
+        object? state,
+        short token,
+        ValueTaskSourceOnCompletedFlags flags
+    ) => _source.OnCompleted(continuation, state, token, flags);
 
-    void IValueTaskSource<long>.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _source.OnCompleted(continuation, state, token, flags);
+    void IValueTaskSource<long>.OnCompleted(
+        Action<object?> continuation,
+        object? state,
+        short token,
+        ValueTaskSourceOnCompletedFlags flags
+    ) => _source.OnCompleted(continuation, state, token, flags);
 
     private IdRange Take(short token)
     {
         // Before its end the request is in its lane's window, and must not go back to the pool.
         if (_source.GetStatus(token) == ValueTaskSourceStatus.Pending)
         {
-            throw new InvalidOperationException("The ids are not there yet. Await the call, or wait for what its AsTask() gives.");
+            throw new InvalidOperationException(
+                "The ids are not there yet. Await the call, or wait for what its AsTask() gives."
+            );
         }
 
         try

@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 
 namespace Ordo.Client.Requests;
 
-/// <summary>Requests that wait for their next caller, so that asking for an id allocates nothing that lives on.</summary>
+/// <summary>
+/// Requests that wait for their next caller, so that asking for an id allocates nothing that lives on.
+/// </summary>
 internal sealed class RequestPool
 {
     private const int MaxKept = 4096; // What a client with many callers has under way at once; more go to the collector.

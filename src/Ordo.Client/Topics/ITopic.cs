@@ -1,9 +1,12 @@
 namespace Ordo.Client;
 
-/// <summary>Messages in one order for all readers: each has an offset, 1, 2, 3 … without a gap, and can be read again.</summary>
+/// <summary>
+/// Messages in one order for all readers: each has an offset, 1, 2, 3 … without a gap, and can be read again.
+/// </summary>
 /// <remarks>
-/// Calls go on with another member as those of <see cref="ISequence"/> do. The first message creates a topic without limits, unless the
-/// client was told that it must exist. There are more ways to publish and to read in <see cref="TopicExtensions"/>.
+/// Calls go on with another member as those of <see cref="ISequence"/> do. The first message creates a topic without
+/// limits, unless the client was told that it must exist. There are more ways to publish and to read in
+/// <see cref="TopicExtensions"/>.
 /// </remarks>
 public interface ITopic
 {
@@ -12,31 +15,55 @@ public interface ITopic
 
     /// <summary>Publishes one message and gives its offset.</summary>
     /// <param name="data">At most 1 000 000 bytes. They are copied before the call returns.</param>
-    /// <param name="type">Such as <c>application/json</c>: at most 200 visible ASCII characters; empty when nobody need know.</param>
-    /// <param name="key">As for ids: the same key gets the same offset from any process, for 7 days; null for none.</param>
+    /// <param name="type">
+    /// Such as <c>application/json</c>: at most 200 visible ASCII characters; empty when nobody need know.
+    /// </param>
+    /// <param name="key">
+    /// As for ids: the same key gets the same offset from any process, for 7 days; null for none.
+    /// </param>
     /// <inheritdoc cref="PublishAsync(IReadOnlyList{NewMessage}, string?, CancellationToken)" path="/exception"/>
-    ValueTask<long> PublishAsync(ReadOnlyMemory<byte> data, string type = "", string? key = null, CancellationToken cancellationToken = default);
+    ValueTask<long> PublishAsync(
+        ReadOnlyMemory<byte> data,
+        string type = "",
+        string? key = null,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>Appends messages, all or none, one behind the other, and gives their offsets.</summary>
     /// <param name="messages">1 to 1000, of together at most 1 000 000 bytes.</param>
-    /// <param name="key">As for ids: the same key gets the same offsets from any process, for 7 days; null for none.</param>
+    /// <param name="key">
+    /// As for ids: the same key gets the same offsets from any process, for 7 days; null for none.
+    /// </param>
     /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
     /// <exception cref="OrdoNotDoneException">Nothing was published.</exception>
-    /// <exception cref="OrdoRefusedException">Nothing was published, and asking again changes nothing: there is no room, …</exception>
-    /// <exception cref="OrdoUnknownException">They may have been published: the time-out passed after the request had left.</exception>
+    /// <exception cref="OrdoRefusedException">
+    /// Nothing was published, and asking again changes nothing: there is no room, …
+    /// </exception>
+    /// <exception cref="OrdoUnknownException">
+    /// They may have been published: the time-out passed after the request had left.
+    /// </exception>
     /// <exception cref="OperationCanceledException">
     /// The token was cancelled; an <see cref="OrdoCanceledException"/> when the request had left.
     /// </exception>
-    ValueTask<IdRange> PublishAsync(IReadOnlyList<NewMessage> messages, string? key = null, CancellationToken cancellationToken = default);
+    ValueTask<IdRange> PublishAsync(
+        IReadOnlyList<NewMessage> messages,
+        string? key = null,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>The messages from a place on, and then each new one as it comes; it ends by its token only.</summary>
     /// <remarks>
-    /// It goes on with another member when one dies, and waits while there is none. To do what a message says exactly once, keep
-    /// <see cref="TopicMessage.Next"/> in the same transaction as its effects, and begin there the next time.
+    /// It goes on with another member when one dies, and waits while there is none. To do what a message says exactly
+    /// once, keep <see cref="TopicMessage.Next"/> in the same transaction as its effects, and begin there the next
+    /// time.
     /// </remarks>
-    /// <param name="from">The first message that is kept, when it is not given; an offset that is not there yet is waited for.</param>
+    /// <param name="from">
+    /// The first message that is kept, when it is not given; an offset that is not there yet is waited for.
+    /// </param>
     /// <exception cref="OrdoRefusedException">There is no such topic.</exception>
-    /// <exception cref="OrdoHistoryGoneException">Messages from there on were let go, or the topic was created again.</exception>
+    /// <exception cref="OrdoHistoryGoneException">
+    /// Messages from there on were let go, or the topic was created again.
+    /// </exception>
     /// <exception cref="OrdoNotDoneException">No member answered in time at the beginning.</exception>
     IAsyncEnumerable<TopicMessage> ReadAsync(TopicPlace from = default, CancellationToken cancellationToken = default);
 
@@ -69,16 +96,25 @@ public interface ITopic
     /// <exception cref="OrdoRefusedException">There is no such topic.</exception>
     /// <exception cref="OrdoNotDoneException">It was not kept.</exception>
     /// <exception cref="OrdoUnknownException">It may have been kept; asking again is safe.</exception>
-    Task MoveReaderAsync(string reader, TopicPlace next, bool back = false, CancellationToken cancellationToken = default);
+    Task MoveReaderAsync(
+        string reader,
+        TopicPlace next,
+        bool back = false,
+        CancellationToken cancellationToken = default
+    );
 
-    /// <summary>Lets replicas go on behind a message that they cannot apply. If one has applied it, they differ from then on.</summary>
+    /// <summary>
+    /// Lets replicas go on behind a message that they cannot apply. If one has applied it, they differ from then on.
+    /// </summary>
     /// <param name="message">Its offset.</param>
     /// <exception cref="OrdoRefusedException">There is no such message.</exception>
     /// <exception cref="OrdoNotDoneException">It was not skipped.</exception>
     /// <exception cref="OrdoUnknownException">It may have been skipped; asking again is safe.</exception>
     Task SkipAsync(TopicPlace message, CancellationToken cancellationToken = default);
 
-    /// <summary>Saves a state that stands for all messages up to an offset. The last two stay, and the messages between.</summary>
+    /// <summary>
+    /// Saves a state that stands for all messages up to an offset. The last two stay, and the messages between.
+    /// </summary>
     /// <param name="offset">That of the last checkpoint or above it, and not above that of the last message.</param>
     /// <param name="state">At most 64 MiB.</param>
     /// <exception cref="OrdoRefusedException">There is a newer one, no such message, or no room.</exception>
@@ -93,12 +129,18 @@ public interface ITopic
 
 /// <summary>A message to be published.</summary>
 /// <param name="Data">At most 1 000 000 bytes. They are copied before the call returns.</param>
-/// <param name="Type">Such as <c>application/json</c>: at most 200 visible ASCII characters; empty when nobody need know.</param>
+/// <param name="Type">
+/// Such as <c>application/json</c>: at most 200 visible ASCII characters; empty when nobody need know.
+/// </param>
 public readonly record struct NewMessage(ReadOnlyMemory<byte> Data, string Type = "");
 
-/// <summary>Where a reader goes on: <c>ReadAsync(42)</c> begins with offset 42 of whichever topic has the name.</summary>
+/// <summary>
+/// Where a reader goes on: <c>ReadAsync(42)</c> begins with offset 42 of whichever topic has the name.
+/// </summary>
 /// <param name="Next">The offset of the next message; 0 for the first one that is kept.</param>
-/// <param name="Topic">The id of the topic it belongs to, so that one of the same name created anew is noticed; 0 for any.</param>
+/// <param name="Topic">
+/// The id of the topic it belongs to, so that one of the same name created anew is noticed; 0 for any.
+/// </param>
 public readonly record struct TopicPlace(long Next, ulong Topic = 0)
 {
     /// <summary>An offset of whichever topic has the name.</summary>
@@ -130,20 +172,37 @@ public sealed record TopicMessage(long Offset, ReadOnlyMemory<byte> Data, string
 /// <param name="MaxMessages">The most messages that are kept.</param>
 /// <param name="MaxBytes">The most bytes that they take; the newest message stays all the same.</param>
 /// <param name="MaxAge">How long one is kept, in the cluster's own time.</param>
-/// <param name="OnlyCovered">Whether none goes before a checkpoint covers it, also before there is one: what replicas need.</param>
-public sealed record TopicLimits(long? MaxMessages = null, long? MaxBytes = null, TimeSpan? MaxAge = null, bool OnlyCovered = false);
+/// <param name="OnlyCovered">
+/// Whether none goes before a checkpoint covers it, also before there is one: what replicas need.
+/// </param>
+public sealed record TopicLimits(
+    long? MaxMessages = null,
+    long? MaxBytes = null,
+    TimeSpan? MaxAge = null,
+    bool OnlyCovered = false
+);
 
 /// <summary>A topic as it stood when it was read.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Id">New when a topic of the same name is created again.</param>
-/// <param name="First">The offset of the first message that is kept; one behind <paramref name="Last"/> when there is none.</param>
+/// <param name="First">
+/// The offset of the first message that is kept; one behind <paramref name="Last"/> when there is none.
+/// </param>
 /// <param name="Last">The offset given last; 0 when none was.</param>
 /// <param name="Bytes">What it takes of the cluster's room for topics.</param>
 /// <param name="Limits">What lets its messages go.</param>
 /// <param name="Checkpoint">The offset of the newest checkpoint; 0 when there is none.</param>
 /// <param name="Readers">The offsets that readers with a name read next.</param>
 public sealed record TopicInfo(
-    string Name, ulong Id, long First, long Last, long Bytes, TopicLimits Limits, long Checkpoint, IReadOnlyDictionary<string, long> Readers);
+    string Name,
+    ulong Id,
+    long First,
+    long Last,
+    long Bytes,
+    TopicLimits Limits,
+    long Checkpoint,
+    IReadOnlyDictionary<string, long> Readers
+);
 
 /// <summary>A state that stands for all messages up to an offset.</summary>
 /// <param name="Offset">The offset.</param>

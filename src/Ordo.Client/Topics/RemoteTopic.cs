@@ -6,12 +6,19 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
 
-/// <summary>One topic of a cluster over gRPC. Messages travel with the client's requests for ids, in the same frames.</summary>
+/// <summary>
+/// One topic of a cluster over gRPC. Messages travel with the client's requests for ids, in the same frames.
+/// </summary>
 internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist) : ITopic
 {
     public string Name => name;
 
-    public ValueTask<long> PublishAsync(ReadOnlyMemory<byte> data, string type = "", string? key = null, CancellationToken cancellationToken = default)
+    public ValueTask<long> PublishAsync(
+        ReadOnlyMemory<byte> data,
+        string type = "",
+        string? key = null,
+        CancellationToken cancellationToken = default
+    )
     {
         Limits.CheckMessage(data, type);
         Limits.CheckKey(key);
@@ -19,16 +26,26 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         return new ValueTask<long>(request, request.Version);
     }
 
-    public ValueTask<IdRange> PublishAsync(IReadOnlyList<NewMessage> messages, string? key = null, CancellationToken cancellationToken = default)
+    public ValueTask<IdRange> PublishAsync(
+        IReadOnlyList<NewMessage> messages,
+        string? key = null,
+        CancellationToken cancellationToken = default
+    )
     {
         Limits.CheckMessages(messages);
         Limits.CheckKey(key);
-        var publication = new Publication { Messages = { messages.Select(static message => Sent(message.Data, message.Type)) } };
+        var publication = new Publication
+        {
+            Messages = { messages.Select(static message => Sent(message.Data, message.Type)) },
+        };
         var request = client.Publish(name, mustExist, publication, key, cancellationToken);
         return new ValueTask<IdRange>(request, request.Version);
     }
 
-    public async IAsyncEnumerable<TopicMessage> ReadAsync(TopicPlace from = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async IAsyncEnumerable<TopicMessage> ReadAsync(
+        TopicPlace from = default,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         Limits.CheckOffset(from.Next, least: 0);
         _ = await GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false)
@@ -40,8 +57,15 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
             foreach (var message in frame.Messages)
             {
                 yield return new TopicMessage(
-                    message.Offset, message.Data.Memory, message.Type, DateTimeOffset.FromUnixTimeMilliseconds(message.TimeMs), frame.TopicId)
-                { Skipped = message.Skipped };
+                    message.Offset,
+                    message.Data.Memory,
+                    message.Type,
+                    DateTimeOffset.FromUnixTimeMilliseconds(message.TimeMs),
+                    frame.TopicId
+                )
+                {
+                    Skipped = message.Skipped,
+                };
             }
         }
     }
@@ -49,12 +73,21 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
     public Task<TopicInfo> CreateAsync(TopicLimits? limits = null, CancellationToken cancellationToken = default) =>
         SetAsync(limits ?? new TopicLimits(), change: false, cancellationToken);
 
-    public Task<TopicInfo> SetLimitsAsync(TopicLimits limits, CancellationToken cancellationToken = default) => SetAsync(limits, change: true, cancellationToken);
+    public Task<TopicInfo> SetLimitsAsync(TopicLimits limits, CancellationToken cancellationToken = default) =>
+        SetAsync(limits, change: true, cancellationToken);
 
-    public async Task<TopicInfo?> GetAsync(ReadLevel read = ReadLevel.Linearizable, CancellationToken cancellationToken = default)
+    public async Task<TopicInfo?> GetAsync(
+        ReadLevel read = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    )
     {
-        var reply = await client.Calls.FindAsync(
-            static (member, request, options) => member.Topics.GetAsync(request, options), new GetTopicRequest { Name = name, Level = (Protocol.V1.ReadLevel)read }, cancellationToken).ConfigureAwait(false);
+        var reply = await client
+            .Calls.FindAsync(
+                static (member, request, options) => member.Topics.GetAsync(request, options),
+                new GetTopicRequest { Name = name, Level = (Protocol.V1.ReadLevel)read },
+                cancellationToken
+            )
+            .ConfigureAwait(false);
         return reply is null ? null : Answers.InfoOf(reply);
     }
 
@@ -62,8 +95,14 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
     {
         try
         {
-            await client.Writes.DoAsync(
-                static (member, request, options) => member.Topics.RemoveAsync(request, options), new RemoveRequest { Name = name }, static (request, session) => request.Session = session, cancellationToken).ConfigureAwait(false);
+            await client
+                .Writes.DoAsync(
+                    static (member, request, options) => member.Topics.RemoveAsync(request, options),
+                    new RemoveRequest { Name = name },
+                    static (request, session) => request.Session = session,
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
             return true;
         }
         catch (OrdoRefusedException refused) when (refused.Refusal == OrdoRefusal.UnknownTopic)
@@ -72,13 +111,28 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         }
     }
 
-    public Task MoveReaderAsync(string reader, TopicPlace next, bool back = false, CancellationToken cancellationToken = default)
+    public Task MoveReaderAsync(
+        string reader,
+        TopicPlace next,
+        bool back = false,
+        CancellationToken cancellationToken = default
+    )
     {
         Limits.CheckName(reader, "reader");
         Limits.CheckOffset(next.Next, least: 0);
         return client.Writes.DoAsync(
             static (member, request, options) => member.Topics.MoveReaderAsync(request, options),
-            new MoveReaderRequest { Topic = name, Reader = reader, Next = next.Next, TopicId = next.Topic, Back = back }, static (request, session) => request.Session = session, cancellationToken);
+            new MoveReaderRequest
+            {
+                Topic = name,
+                Reader = reader,
+                Next = next.Next,
+                TopicId = next.Topic,
+                Back = back,
+            },
+            static (request, session) => request.Session = session,
+            cancellationToken
+        );
     }
 
     public Task SkipAsync(TopicPlace message, CancellationToken cancellationToken = default)
@@ -86,10 +140,22 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         Limits.CheckOffset(message.Next, least: 1);
         return client.Writes.DoAsync(
             static (member, request, options) => member.Topics.SkipAsync(request, options),
-            new SkipRequest { Topic = name, Offset = message.Next, TopicId = message.Topic }, static (request, session) => request.Session = session, cancellationToken);
+            new SkipRequest
+            {
+                Topic = name,
+                Offset = message.Next,
+                TopicId = message.Topic,
+            },
+            static (request, session) => request.Session = session,
+            cancellationToken
+        );
     }
 
-    public async Task CheckpointAsync(long offset, ReadOnlyMemory<byte> state, CancellationToken cancellationToken = default)
+    public async Task CheckpointAsync(
+        long offset,
+        ReadOnlyMemory<byte> state,
+        CancellationToken cancellationToken = default
+    )
     {
         Limits.CheckOffset(offset, least: 1);
         Limits.CheckState(state);
@@ -98,10 +164,30 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         for (var at = 0; at < state.Length || part == 0; at += Limits.PartBytes)
         {
             var bytes = state.Span[at..Math.Min(state.Length, at + Limits.PartBytes)];
-            await SaveAsync(new SaveCheckpointRequest { Topic = name, Upload = upload, Part = part++, Data = ByteString.CopyFrom(bytes) }, cancellationToken).ConfigureAwait(false);
+            await SaveAsync(
+                    new SaveCheckpointRequest
+                    {
+                        Topic = name,
+                        Upload = upload,
+                        Part = part++,
+                        Data = ByteString.CopyFrom(bytes),
+                    },
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
         }
 
-        await SaveAsync(new SaveCheckpointRequest { Topic = name, Upload = upload, Part = part, Offset = offset }, cancellationToken).ConfigureAwait(false);
+        await SaveAsync(
+                new SaveCheckpointRequest
+                {
+                    Topic = name,
+                    Upload = upload,
+                    Part = part,
+                    Offset = offset,
+                },
+                cancellationToken
+            )
+            .ConfigureAwait(false);
     }
 
     public async Task<TopicCheckpoint?> GetCheckpointAsync(CancellationToken cancellationToken = default)
@@ -123,18 +209,41 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
     }
 
     /// <summary>A copy, since a request may be under way when its caller has gone on.</summary>
-    private static Protocol.V1.NewMessage Sent(ReadOnlyMemory<byte> data, string type) => new() { Data = ByteString.CopyFrom(data.Span), Type = type };
+    private static Protocol.V1.NewMessage Sent(ReadOnlyMemory<byte> data, string type) =>
+        new() { Data = ByteString.CopyFrom(data.Span), Type = type };
 
     private Task<CheckpointPart?> LoadAsync(LoadCheckpointRequest request, CancellationToken cancellation) =>
-        client.Calls.FindAsync(static (member, request, options) => member.Topics.LoadCheckpointAsync(request, options), request, cancellation);
+        client.Calls.FindAsync(
+            static (member, request, options) => member.Topics.LoadCheckpointAsync(request, options),
+            request,
+            cancellation
+        );
 
-    private Task<SaveCheckpointReply> SaveAsync(SaveCheckpointRequest request, CancellationToken cancellation) => client.Writes.DoAsync(
-        static (member, request, options) => member.Topics.SaveCheckpointAsync(request, options), request, static (request, session) => request.Session = session, cancellation);
+    private Task<SaveCheckpointReply> SaveAsync(SaveCheckpointRequest request, CancellationToken cancellation) =>
+        client.Writes.DoAsync(
+            static (member, request, options) => member.Topics.SaveCheckpointAsync(request, options),
+            request,
+            static (request, session) => request.Session = session,
+            cancellation
+        );
 
     private async Task<TopicInfo> SetAsync(TopicLimits limits, bool change, CancellationToken cancellation)
     {
-        var request = new SetTopicRequest { Name = name, Limits = Answers.LimitsOf(limits), Change = change };
-        return Answers.InfoOf(await client.Writes.DoAsync(
-            static (member, request, options) => member.Topics.SetAsync(request, options), request, static (request, session) => request.Session = session, cancellation).ConfigureAwait(false));
+        var request = new SetTopicRequest
+        {
+            Name = name,
+            Limits = Answers.LimitsOf(limits),
+            Change = change,
+        };
+        return Answers.InfoOf(
+            await client
+                .Writes.DoAsync(
+                    static (member, request, options) => member.Topics.SetAsync(request, options),
+                    request,
+                    static (request, session) => request.Session = session,
+                    cancellation
+                )
+                .ConfigureAwait(false)
+        );
     }
 }

@@ -6,7 +6,9 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
 
-/// <summary>One reader's stream of messages: when it breaks, another one goes on at another member, behind the last message.</summary>
+/// <summary>
+/// One reader's stream of messages: when it breaks, another one goes on at another member, behind the last message.
+/// </summary>
 internal sealed class Subscription(OrdoClient client, string topic, TopicPlace from) : IDisposable
 {
     private const string HistoryGone = "history-gone";
@@ -74,7 +76,14 @@ internal sealed class Subscription(OrdoClient client, string topic, TopicPlace f
         try
         {
             _call = _link?.Channel.Topics.Subscribe(
-                new SubscribeRequest { Topic = topic, Next = _next.Next, TopicId = _next.Topic }, cancellationToken: cancellation);
+                new SubscribeRequest
+                {
+                    Topic = topic,
+                    Next = _next.Next,
+                    TopicId = _next.Topic,
+                },
+                cancellationToken: cancellation
+            );
             return _call is not null;
         }
         catch (ObjectDisposedException)
@@ -90,7 +99,11 @@ internal sealed class Subscription(OrdoClient client, string topic, TopicPlace f
             var next = long.Parse(trailers.GetValue("ordo-next") ?? "0", CultureInfo.InvariantCulture);
             var id = ulong.Parse(trailers.GetValue("ordo-topic") ?? "0", CultureInfo.InvariantCulture);
             throw new OrdoHistoryGoneException(
-                long.Parse(trailers.GetValue("ordo-checkpoint") ?? "0", CultureInfo.InvariantCulture), new TopicPlace(next, id), failure.Message, failure);
+                long.Parse(trailers.GetValue("ordo-checkpoint") ?? "0", CultureInfo.InvariantCulture),
+                new TopicPlace(next, id),
+                failure.Message,
+                failure
+            );
         }
 
         if (Answers.RefusalOf(failure) is { } refused)

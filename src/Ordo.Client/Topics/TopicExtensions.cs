@@ -11,20 +11,35 @@ public static class TopicExtensions
 
     /// <summary>Publishes one text (<c>text/plain</c>, UTF-8) and gives its offset.</summary>
     /// <inheritdoc cref="ITopic.PublishAsync(ReadOnlyMemory{byte}, string, string?, CancellationToken)" path="/exception"/>
-    public static ValueTask<long> PublishAsync(this ITopic topic, string text, string? key = null, CancellationToken cancellationToken = default) =>
-        (topic ?? throw new ArgumentNullException(nameof(topic))).PublishAsync(Encoding.UTF8.GetBytes(text), "text/plain", key, cancellationToken);
+    public static ValueTask<long> PublishAsync(
+        this ITopic topic,
+        string text,
+        string? key = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        (topic ?? throw new ArgumentNullException(nameof(topic))).PublishAsync(
+            Encoding.UTF8.GetBytes(text),
+            "text/plain",
+            key,
+            cancellationToken
+        );
 
-    /// <summary>Reads on where the reader of this name left off, in whichever process; its place is kept in the cluster.</summary>
+    /// <summary>
+    /// Reads on where the reader of this name left off, in whichever process; its place is kept in the cluster.
+    /// </summary>
     /// <remarks>
-    /// A message is done with when the next one is asked for. Its place is kept within a second, so that after a crash the last messages
-    /// may come once more; a reader that is new begins with the first message that is kept.
+    /// A message is done with when the next one is asked for. Its place is kept within a second, so that after a crash
+    /// the last messages may come once more; a reader that is new begins with the first message that is kept.
     /// </remarks>
     /// <param name="topic">The topic.</param>
     /// <param name="as">The name, as a topic's.</param>
     /// <param name="cancellationToken">Ends the reading.</param>
     /// <inheritdoc cref="ITopic.ReadAsync" path="/exception"/>
     public static async IAsyncEnumerable<TopicMessage> ReadAsync(
-        this ITopic topic, string @as, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        this ITopic topic,
+        string @as,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(topic);
         Limits.CheckName(@as, "reader");
@@ -68,7 +83,9 @@ public static class TopicExtensions
         }
     }
 
-    /// <summary>Keeps the place of a reader. That it cannot be kept now ends no reading: the next one will be.</summary>
+    /// <summary>
+    /// Keeps the place of a reader. That it cannot be kept now ends no reading: the next one will be.
+    /// </summary>
     private static async Task<bool> TryKeepAsync(ITopic topic, string reader, TopicPlace place)
     {
         try

@@ -3,11 +3,16 @@ using System.Text.Json;
 
 namespace Ordo.CommandLine;
 
-/// <summary>Results as JSON, and answers of the REST face for display: what another version does not tell is "-".</summary>
+/// <summary>
+/// Results as JSON, and answers of the REST face for display: what another version does not tell is "-".
+/// </summary>
 public static class JsonText
 {
     /// <summary>They are no HTML: quotes and letters beyond ASCII stay as they are.</summary>
-    private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
 
     /// <summary>A result as one line, its names in camelCase.</summary>
     public static string Of<T>(T result) => JsonSerializer.Serialize(result, Options);
@@ -20,7 +25,9 @@ public static class JsonText
             : "-";
 
     public static IEnumerable<JsonElement> List(this JsonElement element, string property) =>
-        element.ValueKind == JsonValueKind.Object && element.TryGetProperty(property, out var list) && list.ValueKind == JsonValueKind.Array
+        element.ValueKind == JsonValueKind.Object
+        && element.TryGetProperty(property, out var list)
+        && list.ValueKind == JsonValueKind.Array
             ? list.EnumerateArray()
             : [];
 }

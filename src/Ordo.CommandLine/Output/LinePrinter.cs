@@ -8,17 +8,23 @@ public sealed record LinePrinterOptions
     /// <summary>How many lines may wait. The default is some hundred KB.</summary>
     public int MaxWaiting { get; init; } = 4096;
 
-    /// <summary>Whether lines that find no room are left out themselves; otherwise they push the oldest ones out.</summary>
+    /// <summary>
+    /// Whether lines that find no room are left out themselves; otherwise they push the oldest ones out.
+    /// </summary>
     public bool KeepsOldest { get; init; }
 
-    /// <summary>Makes the line that tells, once the reader takes lines again, how many were left out; null tells nothing.</summary>
+    /// <summary>
+    /// Makes the line that tells, once the reader takes lines again, how many were left out; null tells nothing.
+    /// </summary>
     public Func<long, string>? Lost { get; init; }
 
     /// <summary>How long the last lines may take in the end.</summary>
     public TimeSpan CloseTimeout { get; init; } = TimeSpan.FromSeconds(1);
 }
 
-/// <summary>Writes lines to an output that remains the caller's; for a slow reader it leaves some out, so that nobody waits.</summary>
+/// <summary>
+/// Writes lines to an output that remains the caller's; for a slow reader it leaves some out, so that nobody waits.
+/// </summary>
 public sealed class LinePrinter : IAsyncDisposable
 {
     private readonly Channel<string> _lines;
@@ -28,15 +34,16 @@ public sealed class LinePrinter : IAsyncDisposable
     private long _lost;
 
     public LinePrinter(TextWriter output)
-        : this(output, new LinePrinterOptions())
-    {
-    }
+        : this(output, new LinePrinterOptions()) { }
 
     public LinePrinter(TextWriter output, LinePrinterOptions options)
     {
         (_output, _options) = (output, options);
         var mode = options.KeepsOldest ? BoundedChannelFullMode.DropWrite : BoundedChannelFullMode.DropOldest;
-        _lines = Channel.CreateBounded<string>(new BoundedChannelOptions(options.MaxWaiting) { SingleReader = true, FullMode = mode }, _ => Interlocked.Increment(ref _lost));
+        _lines = Channel.CreateBounded<string>(
+            new BoundedChannelOptions(options.MaxWaiting) { SingleReader = true, FullMode = mode },
+            _ => Interlocked.Increment(ref _lost)
+        );
         _running = Task.Run(RunAsync);
     }
 

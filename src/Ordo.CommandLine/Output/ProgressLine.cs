@@ -1,6 +1,8 @@
 namespace Ordo.CommandLine;
 
-/// <summary>Says on standard error what is being done, in one line over itself; where that is no terminal, nothing.</summary>
+/// <summary>
+/// Says on standard error what is being done, in one line over itself; where that is no terminal, nothing.
+/// </summary>
 public sealed class ProgressLine : IDisposable
 {
     private const string ToLineStart = "\r\e[K";

@@ -3,11 +3,15 @@ using System.Text;
 
 namespace Ordo.CommandLine;
 
-/// <summary>Whoever read standard output is gone: nothing more is to be done for it, and nothing is to be told.</summary>
+/// <summary>
+/// Whoever read standard output is gone: nothing more is to be done for it, and nothing is to be told.
+/// </summary>
 public sealed class OutputClosedException() : IOException("Nobody reads the standard output.");
 
 /// <summary>Standard output that tells when it cannot be written.</summary>
-/// <remarks>The framework's own drops what is written to a pipe without a reader: a verb would go on taking ids for nobody.</remarks>
+/// <remarks>
+/// The framework's own drops what is written to a pipe without a reader: a verb would go on taking ids for nobody.
+/// </remarks>
 public static class StandardOutput
 {
     private const int BufferChars = 16 * 1024; // Some thousand ids.
@@ -25,11 +29,16 @@ public static class StandardOutput
     public static TextWriter OpenBuffered() => OperatingSystem.IsWindows() ? Console.Out : Writer(autoFlush: false);
 
     private static StreamWriter Writer(bool autoFlush) =>
-        new(new OutputStream(), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), BufferChars) { AutoFlush = autoFlush };
+        new(new OutputStream(), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), BufferChars)
+        {
+            AutoFlush = autoFlush,
+        };
 }
 
 /// <summary>Writes to the descriptor of standard output, at the place where that stands.</summary>
-/// <remarks>A <see cref="FileStream"/> keeps a place of its own: two verbs that share a file would write over each other.</remarks>
+/// <remarks>
+/// A <see cref="FileStream"/> keeps a place of its own: two verbs that share a file would write over each other.
+/// </remarks>
 internal sealed partial class OutputStream : Stream
 {
     private const int Descriptor = 1;

@@ -21,7 +21,12 @@ public sealed record HostAndPort(string Host, int Port)
         return colon > 0 && TryCreate(text[..colon], text[(colon + 1)..], out address, out _);
     }
 
-    public static bool TryCreate(string host, string port, [NotNullWhen(true)] out HostAndPort? address, [NotNullWhen(false)] out string? problem)
+    public static bool TryCreate(
+        string host,
+        string port,
+        [NotNullWhen(true)] out HostAndPort? address,
+        [NotNullWhen(false)] out string? problem
+    )
     {
         address = null;
         if (host.Length is 0 or > MaxHostLength || Uri.CheckHostName(host) == UriHostNameType.Unknown)
@@ -30,18 +35,22 @@ public sealed record HostAndPort(string Host, int Port)
             return false;
         }
 
-        if (!int.TryParse(port, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number is < 1 or > MaxPort)
+        if (
+            !int.TryParse(port, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            || number is < 1 or > MaxPort
+        )
         {
             problem = $"The port must be a number from 1 to {MaxPort}.";
             return false;
         }
 
         address = new HostAndPort(host.TrimStart('[').TrimEnd(']'), number);
-        problem = Uri.TryCreate($"http://{address}", UriKind.Absolute, out _) ? null : "Host and port are none of a server.";
+        problem = Uri.TryCreate($"http://{address}", UriKind.Absolute, out _)
+            ? null
+            : "Host and port are none of a server.";
         return problem is null;
     }
 
-    public override string ToString() => Host.Contains(':', StringComparison.Ordinal)
-        ? $"[{Host}]:{Port}"
-        : $"{Host}:{Port}";
+    public override string ToString() =>
+        Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
 }

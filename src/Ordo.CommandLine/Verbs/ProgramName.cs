@@ -1,7 +1,9 @@
 namespace Ordo.CommandLine;
 
 /// <summary>How the caller named this program, for lines that are to be typed again.</summary>
-/// <remarks>The script <c>./ordo</c> hands its name down as the first word of the process: it stays in place, a build does not.</remarks>
+/// <remarks>
+/// The script <c>./ordo</c> hands its name down as the first word of the process: it stays in place, a build does not.
+/// </remarks>
 public static class ProgramName
 {
     private const string Fallback = "ordo";
@@ -9,7 +11,8 @@ public static class ProgramName
     public static string Typed { get; } = Read();
 
     /// <summary>As it can be typed in any directory; null when what was typed was no path.</summary>
-    public static string? FullPath { get; } = Typed.Contains('/', StringComparison.Ordinal) ? Path.GetFullPath(Typed) : null;
+    public static string? FullPath { get; } =
+        Typed.Contains('/', StringComparison.Ordinal) ? Path.GetFullPath(Typed) : null;
 
     private static string Read()
     {

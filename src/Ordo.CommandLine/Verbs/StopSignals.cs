@@ -3,10 +3,12 @@ using System.Runtime.InteropServices;
 
 namespace Ordo.CommandLine;
 
-/// <summary>Turns the first signal that asks the process to end into a token, for verbs that have something to clear away.</summary>
+/// <summary>
+/// Turns the first signal that asks the process to end into a token, for verbs that have something to clear away.
+/// </summary>
 /// <remarks>
-/// A later one ends the process as the system does, so that nobody is held up by what clears away too slowly. Those that come together are
-/// one: <c>timeout</c>, for example, sends two.
+/// A later one ends the process as the system does, so that nobody is held up by what clears away too slowly. Those
+/// that come together are one: <c>timeout</c>, for example, sends two.
 /// </remarks>
 public sealed class StopSignals : IDisposable
 {
@@ -20,7 +22,9 @@ public sealed class StopSignals : IDisposable
     private readonly PosixSignalRegistration[] _registrations;
 
     /// <param name="onFirst">Runs with the first signal, before anybody can end because of the token.</param>
-    /// <param name="leavesTerminalToParent">SIGINT and SIGHUP are ignored: the parent gets them too, and ends this process.</param>
+    /// <param name="leavesTerminalToParent">
+    /// SIGINT and SIGHUP are ignored: the parent gets them too, and ends this process.
+    /// </param>
     public StopSignals(Action? onFirst = null, bool leavesTerminalToParent = false)
     {
         _onFirst = onFirst;

@@ -3,8 +3,12 @@ using Ordo.Node.Wire;
 
 namespace Ordo.Node.Hosting;
 
-/// <summary>Sends messages over one connection: what gathers while a send is under way goes with the next one.</summary>
-/// <remarks>A send that the socket has room for is over when <see cref="Flush"/> returns, without another thread.</remarks>
+/// <summary>
+/// Sends messages over one connection: what gathers while a send is under way goes with the next one.
+/// </summary>
+/// <remarks>
+/// A send that the socket has room for is over when <see cref="Flush"/> returns, without another thread.
+/// </remarks>
 internal sealed class FrameSender(Stream stream, MemberMetrics metrics, CancellationTokenSource ended)
 {
     private const int MaxGatheredBytes = 32 * 1024 * 1024; // What the order keeps under way to a follower. More is dropped.
@@ -48,7 +52,9 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
         }
     }
 
-    /// <summary>Takes no more, and waits until no send is under way. The token is cancelled before, or the send might not end.</summary>
+    /// <summary>
+    /// Takes no more, and waits until no send is under way. The token is cancelled before, or the send might not end.
+    /// </summary>
     public Task CloseAsync()
     {
         lock (_lock)

@@ -6,9 +6,17 @@ using Ordo.Node.Wire;
 
 namespace Ordo.Node.Hosting;
 
-/// <summary>The peer port: takes connections that other members dialed, and only reads from them after the greeting.</summary>
-/// <remarks>Of each peer the newest connection counts: nobody may have told this side that the one before ended.</remarks>
-internal sealed partial class PeerConnectionHandler(IPeerHost host, ILogger<PeerConnectionHandler> log, TimeProvider time) : ConnectionHandler
+/// <summary>
+/// The peer port: takes connections that other members dialed, and only reads from them after the greeting.
+/// </summary>
+/// <remarks>
+/// Of each peer the newest connection counts: nobody may have told this side that the one before ended.
+/// </remarks>
+internal sealed partial class PeerConnectionHandler(
+    IPeerHost host,
+    ILogger<PeerConnectionHandler> log,
+    TimeProvider time
+) : ConnectionHandler
 {
     private static readonly TimeSpan GreetingTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(10); // Many times the interval at which members tell their status.
@@ -25,7 +33,8 @@ internal sealed partial class PeerConnectionHandler(IPeerHost host, ILogger<Peer
             return;
         }
 
-        Replace(peer, connection)?.Abort(new ConnectionAbortedException("The peer has connected anew, or was removed."));
+        Replace(peer, connection)
+            ?.Abort(new ConnectionAbortedException("The peer has connected anew, or was removed."));
         try
         {
             await ReceiveAsync(peer, connection);
@@ -41,23 +50,37 @@ internal sealed partial class PeerConnectionHandler(IPeerHost host, ILogger<Peer
         }
     }
 
-    /// <summary>Ends the connections of those who do not belong to the cluster any more, or speak no TLS where that is needed.</summary>
+    /// <summary>
+    /// Ends the connections of those who do not belong to the cluster any more, or speak no TLS where that is needed.
+    /// </summary>
     public void CloseAllBut(IReadOnlyCollection<MemberId> members, bool isSecure)
     {
         List<ConnectionContext> others;
         lock (_lock)
         {
             _members = members;
-            others = [.. _newest.Where(connection => !members.Contains(connection.Key) || (isSecure && connection.Value.Features.Get<ITlsConnectionFeature>() is null)).Select(connection => connection.Value)];
+            others =
+            [
+                .. _newest
+                    .Where(connection =>
+                        !members.Contains(connection.Key)
+                        || (isSecure && connection.Value.Features.Get<ITlsConnectionFeature>() is null)
+                    )
+                    .Select(connection => connection.Value),
+            ];
         }
 
-        others.ForEach(connection => connection.Abort(new ConnectionAbortedException("The peer is no member any more, or speaks no TLS.")));
+        others.ForEach(connection =>
+            connection.Abort(new ConnectionAbortedException("The peer is no member any more, or speaks no TLS."))
+        );
     }
 
     private static bool IsEnd(Exception failure) =>
         failure is IOException or ConnectionResetException or ConnectionAbortedException or OperationCanceledException;
 
-    /// <summary>Makes a connection the newest of its peer; gives the one that is to end, as a rule the one before.</summary>
+    /// <summary>
+    /// Makes a connection the newest of its peer; gives the one that is to end, as a rule the one before.
+    /// </summary>
     private ConnectionContext? Replace(MemberId peer, ConnectionContext connection)
     {
         lock (_lock)
@@ -96,9 +119,13 @@ internal sealed partial class PeerConnectionHandler(IPeerHost host, ILogger<Peer
                 return null;
             }
 
-            var (hello, refusal) = host.RequiresTls && connection.Features.Get<ITlsConnectionFeature>() is null
-                ? (null, "The members of this cluster speak TLS only: set tls:authority, tls:certificate and tls:key.")
-                : HelloCodec.Read(first.Payload);
+            var (hello, refusal) =
+                host.RequiresTls && connection.Features.Get<ITlsConnectionFeature>() is null
+                    ? (
+                        null,
+                        "The members of this cluster speak TLS only: set tls:authority, tls:certificate and tls:key."
+                    )
+                    : HelloCodec.Read(first.Payload);
             var answer = new ByteWriter();
             if (hello is null)
             {
@@ -139,7 +166,10 @@ internal sealed partial class PeerConnectionHandler(IPeerHost host, ILogger<Peer
     {
         var input = connection.Transport.Input;
         using var idle = new CancellationTokenSource(IdleTimeout, time);
-        await using var closed = connection.ConnectionClosed.UnsafeRegister(static idle => ((CancellationTokenSource)idle!).Cancel(), idle);
+        await using var closed = connection.ConnectionClosed.UnsafeRegister(
+            static idle => ((CancellationTokenSource)idle!).Cancel(),
+            idle
+        );
         while (true)
         {
             idle.CancelAfter(IdleTimeout);
@@ -172,12 +202,24 @@ internal sealed partial class PeerConnectionHandler(IPeerHost host, ILogger<Peer
         }
     }
 
-    [LoggerMessage(EventId = 3, Level = LogLevel.Warning, Message = "Refused a peer connection from {Remote}: {Reason}")]
+    [LoggerMessage(
+        EventId = 3,
+        Level = LogLevel.Warning,
+        Message = "Refused a peer connection from {Remote}: {Reason}"
+    )]
     private partial void LogRefused(string? remote, string reason);
 
-    [LoggerMessage(EventId = 4, Level = LogLevel.Information, Message = "The connection of member {Peer} ended: {Reason}")]
+    [LoggerMessage(
+        EventId = 4,
+        Level = LogLevel.Information,
+        Message = "The connection of member {Peer} ended: {Reason}"
+    )]
     private partial void LogEnded(int peer, string reason);
 
-    [LoggerMessage(EventId = 5, Level = LogLevel.Debug, Message = "A peer connection ended before it was of use: {Reason}")]
+    [LoggerMessage(
+        EventId = 5,
+        Level = LogLevel.Debug,
+        Message = "A peer connection ended before it was of use: {Reason}"
+    )]
     private partial void LogNotGreeted(string reason);
 }

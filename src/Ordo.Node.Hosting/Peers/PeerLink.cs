@@ -9,7 +9,9 @@ using Ordo.State;
 
 namespace Ordo.Node.Hosting;
 
-/// <summary>The connection this member dials to one peer, and only sends on; it dials again when the connection ends.</summary>
+/// <summary>
+/// The connection this member dials to one peer, and only sends on; it dials again when the connection ends.
+/// </summary>
 /// <remarks>What is given without a connection is dropped: the order and the origins send again what matters.</remarks>
 internal sealed partial class PeerLink : IAsyncDisposable
 {
@@ -52,6 +54,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
     private DnsEndPoint Address => Places[_place % Places.Count];
 
     public void Add(PeerMessage message) => _sender?.Add(message);
+
     public void Flush() => _sender?.Flush();
 
     public async ValueTask DisposeAsync()
@@ -96,7 +99,9 @@ internal sealed partial class PeerLink : IAsyncDisposable
         }
     }
 
-    /// <summary>A socket that notices within seconds that nothing reaches the peer; TCP alone waits longer and longer.</summary>
+    /// <summary>
+    /// A socket that notices within seconds that nothing reaches the peer; TCP alone waits longer and longer.
+    /// </summary>
     private static Socket NewSocket()
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -110,7 +115,9 @@ internal sealed partial class PeerLink : IAsyncDisposable
         return socket;
     }
 
-    /// <summary>Connects and exchanges greetings. Null when the peer or this member has a reason not to go on.</summary>
+    /// <summary>
+    /// Connects and exchanges greetings. Null when the peer or this member has a reason not to go on.
+    /// </summary>
     private async Task<Stream?> DialAsync(Socket socket)
     {
         var level = _greetedLevel;
@@ -123,7 +130,10 @@ internal sealed partial class PeerLink : IAsyncDisposable
         Stream stream = new NetworkStream(socket);
         try
         {
-            stream = inClear || _host.Certificates is not { } certificates ? stream : await PeerTls.DialAsync(stream, Address.Host, certificates, limit.Token);
+            stream =
+                inClear || _host.Certificates is not { } certificates
+                    ? stream
+                    : await PeerTls.DialAsync(stream, Address.Host, certificates, limit.Token);
         }
         catch (AuthenticationException)
         {
@@ -170,7 +180,11 @@ internal sealed partial class PeerLink : IAsyncDisposable
     /// <summary>Asks who is there, without taking part in anything.</summary>
     /// <returns>The greeting, or a sentence that says why there is none.</returns>
     /// <param name="certificates">Null to ask in clear.</param>
-    public static async Task<(Hello? Hello, string? Problem)> AskAsync(DnsEndPoint address, Hello hello, MemberCertificates? certificates)
+    public static async Task<(Hello? Hello, string? Problem)> AskAsync(
+        DnsEndPoint address,
+        Hello hello,
+        MemberCertificates? certificates
+    )
     {
         try
         {
@@ -178,7 +192,9 @@ internal sealed partial class PeerLink : IAsyncDisposable
             using var limit = new CancellationTokenSource(DialTimeout);
             await socket.ConnectAsync(address, limit.Token);
             await using Stream bare = new NetworkStream(socket);
-            await using var stream = certificates is null ? bare : await PeerTls.DialAsync(bare, address.Host, certificates, limit.Token);
+            await using var stream = certificates is null
+                ? bare
+                : await PeerTls.DialAsync(bare, address.Host, certificates, limit.Token);
             var (_, answer, problem) = await GreetAsync(stream, hello, FeatureLevel.Known, limit.Token);
             return (answer, problem);
         }
@@ -193,7 +209,12 @@ internal sealed partial class PeerLink : IAsyncDisposable
     }
 
     /// <summary>Exchanges greetings on a connection. Gives the first frame that came, and what it says.</summary>
-    private static async Task<(byte[] First, Hello? Hello, string? Problem)> GreetAsync(Stream stream, Hello hello, int level, CancellationToken stop)
+    private static async Task<(byte[] First, Hello? Hello, string? Problem)> GreetAsync(
+        Stream stream,
+        Hello hello,
+        int level,
+        CancellationToken stop
+    )
     {
         var greeting = new ByteWriter();
         HelloCodec.Write(greeting, hello, level);
@@ -202,7 +223,10 @@ internal sealed partial class PeerLink : IAsyncDisposable
         var pipe = PipeReader.Create(stream, new StreamPipeReaderOptions(leaveOpen: true));
         var (state, first) = await ReadFirstAsync(pipe, stop);
         await pipe.CompleteAsync();
-        var (answer, problem) = state == FrameRead.Incomplete ? (null, "it closed the connection instead of greeting.") : HelloCodec.Read(first);
+        var (answer, problem) =
+            state == FrameRead.Incomplete
+                ? (null, "it closed the connection instead of greeting.")
+                : HelloCodec.Read(first);
         return (first, answer, problem);
     }
 
@@ -235,7 +259,9 @@ internal sealed partial class PeerLink : IAsyncDisposable
         Note(Describe(sender.Failure ?? new OperationCanceledException()));
     }
 
-    /// <summary>The peer never sends here after its greeting: whatever can be read means that the connection ends.</summary>
+    /// <summary>
+    /// The peer never sends here after its greeting: whatever can be read means that the connection ends.
+    /// </summary>
     private static async Task WatchAsync(Stream stream, CancellationTokenSource ended)
     {
         var nothing = new byte[1];
@@ -251,8 +277,13 @@ internal sealed partial class PeerLink : IAsyncDisposable
         await ended.CancelAsync();
     }
 
-    /// <summary>Reads the first frame. Incomplete: the other side closed before; malformed: the payload is empty.</summary>
-    internal static async Task<(FrameRead State, byte[] Payload)> ReadFirstAsync(PipeReader pipe, CancellationToken stop)
+    /// <summary>
+    /// Reads the first frame. Incomplete: the other side closed before; malformed: the payload is empty.
+    /// </summary>
+    internal static async Task<(FrameRead State, byte[] Payload)> ReadFirstAsync(
+        PipeReader pipe,
+        CancellationToken stop
+    )
     {
         while (true)
         {
@@ -274,16 +305,20 @@ internal sealed partial class PeerLink : IAsyncDisposable
         }
     }
 
-    private static string Describe(Exception failure) => failure switch
-    {
-        IOException { InnerException: SocketException inner } => Describe(inner),
-        SocketException { SocketErrorCode: SocketError.ConnectionRefused } => "nobody listens there yet.",
-        SocketException socket => $"{socket.SocketErrorCode}.",
-        OperationCanceledException => "the connection ended.",
-        _ => failure.Message,
-    };
+    private static string Describe(Exception failure) =>
+        failure switch
+        {
+            IOException { InnerException: SocketException inner } => Describe(inner),
+            SocketException { SocketErrorCode: SocketError.ConnectionRefused } => "nobody listens there yet.",
+            SocketException socket => $"{socket.SocketErrorCode}.",
+            OperationCanceledException => "the connection ended.",
+            _ => failure.Message,
+        };
 
-    /// <summary>Tells once of a peer that is out of reach for a while; while the cluster is being formed that is nothing unusual.</summary>
+    /// <summary>
+    /// Tells once of a peer that is out of reach for a while; while the cluster is being formed that is nothing
+    /// unusual.
+    /// </summary>
     private void Note(string problem)
     {
         if (_stop.IsCancellationRequested)
@@ -313,13 +348,24 @@ internal sealed partial class PeerLink : IAsyncDisposable
     [LoggerMessage(EventId = 1, Level = LogLevel.Debug, Message = "Connected to member {Peer} at {Host}:{Port}.")]
     private partial void LogConnected(int peer, string host, int port);
 
-    [LoggerMessage(EventId = 2, Level = LogLevel.Debug, Message = "Not connected to member {Peer} at {Host}:{Port}: {Problem}")]
+    [LoggerMessage(
+        EventId = 2,
+        Level = LogLevel.Debug,
+        Message = "Not connected to member {Peer} at {Host}:{Port}: {Problem}"
+    )]
     private partial void LogNotConnected(int peer, string host, int port, string problem);
 
-    [LoggerMessage(EventId = 6, Level = LogLevel.Warning, Message =
-        "Member {Peer} at {Host}:{Port} is out of reach for {Seconds} s: {Problem} It is dialed until it answers.")]
+    [LoggerMessage(
+        EventId = 6,
+        Level = LogLevel.Warning,
+        Message = "Member {Peer} at {Host}:{Port} is out of reach for {Seconds} s: {Problem} It is dialed until it answers."
+    )]
     private partial void LogOutOfReach(int peer, string host, int port, int seconds, string problem);
 
-    [LoggerMessage(EventId = 7, Level = LogLevel.Information, Message = "Member {Peer} at {Host}:{Port} is reached again.")]
+    [LoggerMessage(
+        EventId = 7,
+        Level = LogLevel.Information,
+        Message = "Member {Peer} at {Host}:{Port} is reached again."
+    )]
     private partial void LogBack(int peer, string host, int port);
 }

@@ -4,11 +4,19 @@ using Ordo.Machine;
 
 namespace Ordo.Node.Hosting;
 
-/// <summary>The connections that this member dials: to whom the newest roster names, and before there is one the configuration.</summary>
-/// <remarks>A member is looked for where it says itself, where the roster says, and where the configuration says, in turn.</remarks>
+/// <summary>
+/// The connections that this member dials: to whom the newest roster names, and before there is one the configuration.
+/// </summary>
+/// <remarks>
+/// A member is looked for where it says itself, where the roster says, and where the configuration says, in turn.
+/// </remarks>
 /// <param name="configured">All configured members, this one included.</param>
 /// <param name="dial">Begins to dial a member at some places.</param>
-internal sealed class PeerLinks(MemberId self, IReadOnlyList<ConfiguredMember> configured, Func<MemberId, IReadOnlyList<DnsEndPoint>, PeerLink> dial) : IAsyncDisposable
+internal sealed class PeerLinks(
+    MemberId self,
+    IReadOnlyList<ConfiguredMember> configured,
+    Func<MemberId, IReadOnlyList<DnsEndPoint>, PeerLink> dial
+) : IAsyncDisposable
 {
     private readonly List<Task> _closing = [];
     private readonly Dictionary<int, Hello> _told = [];
@@ -36,16 +44,27 @@ internal sealed class PeerLinks(MemberId self, IReadOnlyList<ConfiguredMember> c
         }
     }
 
-    /// <summary>Connects to those who belong to the cluster now. One call at a time; the others may come meanwhile.</summary>
+    /// <summary>
+    /// Connects to those who belong to the cluster now. One call at a time; the others may come meanwhile.
+    /// </summary>
     public void Follow(Roster? roster)
     {
         var links = new Dictionary<MemberId, PeerLink>();
-        foreach (var (member, peers) in roster is null ? configured.Select(member => (new MemberId(member.Id), "")) : PeersOf(roster))
+        foreach (
+            var (member, peers) in roster is null
+                ? configured.Select(member => (new MemberId(member.Id), ""))
+                : PeersOf(roster)
+        )
         {
             var places = PlacesOf(member.Value, peers);
             if (member.Value != self.Value && places.Count > 0)
             {
-                links[member] = _links.TryGetValue(member, out var link) && link.Places.SequenceEqual(places) && !(roster is { IsSecure: true } && link.IsInClear) ? link : dial(member, places);
+                links[member] =
+                    _links.TryGetValue(member, out var link)
+                    && link.Places.SequenceEqual(places)
+                    && !(roster is { IsSecure: true } && link.IsInClear)
+                        ? link
+                        : dial(member, places);
             }
         }
 
@@ -100,8 +119,17 @@ internal sealed class PeerLinks(MemberId self, IReadOnlyList<ConfiguredMember> c
     {
         lock (_told)
         {
-            return [.. new[] { MemberAddress.TryParse(_told.GetValueOrDefault(member)?.Peers ?? ""), MemberAddress.TryParse(peers), configured.FirstOrDefault(other => other.Id == member)?.PeerEndPoint }
-                .OfType<DnsEndPoint>().Distinct()];
+            return
+            [
+                .. new[]
+                {
+                    MemberAddress.TryParse(_told.GetValueOrDefault(member)?.Peers ?? ""),
+                    MemberAddress.TryParse(peers),
+                    configured.FirstOrDefault(other => other.Id == member)?.PeerEndPoint,
+                }
+                    .OfType<DnsEndPoint>()
+                    .Distinct(),
+            ];
         }
     }
 }
@@ -109,13 +137,20 @@ internal sealed class PeerLinks(MemberId self, IReadOnlyList<ConfiguredMember> c
 /// <summary>A host and a port, as one text: an IPv6 address stands in brackets.</summary>
 public static class MemberAddress
 {
-    public static string Of(DnsEndPoint place) => place.Host.Contains(':', StringComparison.Ordinal) ? $"[{place.Host}]:{place.Port}" : $"{place.Host}:{place.Port}";
+    public static string Of(DnsEndPoint place) =>
+        place.Host.Contains(':', StringComparison.Ordinal)
+            ? $"[{place.Host}]:{place.Port}"
+            : $"{place.Host}:{place.Port}";
 
     /// <summary>Null when it is no host with a port.</summary>
     public static DnsEndPoint? TryParse(string text)
     {
         var end = text.LastIndexOf(':');
-        return end > 0 && int.TryParse(text.AsSpan(end + 1), out var port) && port is > 0 and <= IPEndPoint.MaxPort && text[..end].Trim('[', ']') is { Length: > 0 } host
+        return
+            end > 0
+            && int.TryParse(text.AsSpan(end + 1), out var port)
+            && port is > 0 and <= IPEndPoint.MaxPort
+            && text[..end].Trim('[', ']') is { Length: > 0 } host
             ? new DnsEndPoint(host, port)
             : null;
     }

@@ -2,7 +2,9 @@ using Ordo.Machine;
 
 namespace Ordo.Node.Hosting;
 
-/// <summary>Which peers are refused at the moment, and when that is worth a line. Calls may come from several threads.</summary>
+/// <summary>
+/// Which peers are refused at the moment, and when that is worth a line. Calls may come from several threads.
+/// </summary>
 internal sealed class PeerRefusals(TimeProvider time)
 {
     private readonly Lock _lock = new();
@@ -21,7 +23,9 @@ internal sealed class PeerRefusals(TimeProvider time)
         }
     }
 
-    /// <summary>Notes what was said to a peer, null when nothing stands against it. Gives whether it is worth a warning.</summary>
+    /// <summary>
+    /// Notes what was said to a peer, null when nothing stands against it. Gives whether it is worth a warning.
+    /// </summary>
     public bool Note(MemberId peer, Refusal? refusal)
     {
         peer = peer.Number; // A later life starts with a clean slate.

@@ -4,7 +4,9 @@ using Ordo.Ordering;
 namespace Ordo.Node.Wire;
 
 /// <summary>A row of entries ↔ bytes, the same in append messages and in records of the log.</summary>
-/// <remarks>The count, then term, kind and command of each. Indexes are not written: the entries follow each other.</remarks>
+/// <remarks>
+/// The count, then term, kind and command of each. Indexes are not written: the entries follow each other.
+/// </remarks>
 internal static class EntryCodec
 {
     public static void Write(ByteWriter writer, ReadOnlySpan<Entry> entries)
@@ -18,7 +20,9 @@ internal static class EntryCodec
         }
     }
 
-    /// <summary>Reads the row behind an entry; commands are slices of <paramref name="bytes"/>, which the reader walks.</summary>
+    /// <summary>
+    /// Reads the row behind an entry; commands are slices of <paramref name="bytes"/>, which the reader walks.
+    /// </summary>
     public static Entry[] Read(ref ByteReader reader, ReadOnlyMemory<byte> bytes, LogIndex previous)
     {
         const int smallestEntry = 3;
@@ -41,6 +45,7 @@ internal static class EntryCodec
     }
 
     public static LogIndex ReadIndex(ref ByteReader reader) => new(NotNegative(ref reader));
+
     public static Term ReadTerm(ref ByteReader reader) => new(NotNegative(ref reader));
 
     private static long NotNegative(ref ByteReader reader)

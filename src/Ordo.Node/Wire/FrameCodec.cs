@@ -13,7 +13,9 @@ public enum FrameRead
     Malformed,
 }
 
-/// <summary>One frame on a peer connection: the payload's length and its CRC-32C, 4 bytes each, little-endian, and the payload.</summary>
+/// <summary>
+/// One frame on a peer connection: the payload's length and its CRC-32C, 4 bytes each, little-endian, and the payload.
+/// </summary>
 public static class FrameCodec
 {
     public const int HeaderBytes = 8; // Length and checksum.
@@ -41,7 +43,10 @@ public static class FrameCodec
         var length = writer.Length - start - HeaderBytes;
         if (length > MaxPayloadBytes)
         {
-            throw new ArgumentException($"A payload of {length} bytes is above the limit of {MaxPayloadBytes}.", nameof(writer));
+            throw new ArgumentException(
+                $"A payload of {length} bytes is above the limit of {MaxPayloadBytes}.",
+                nameof(writer)
+            );
         }
 
         var header = writer.Patch(start, HeaderBytes);
@@ -73,6 +78,8 @@ public static class FrameCodec
 
         payload = received.Slice(HeaderBytes, length).ToArray(); // A new array: the commands in it live on in the log.
         received = received.Slice(HeaderBytes + length);
-        return Crc32C.Of(payload) == BinaryPrimitives.ReadUInt32LittleEndian(header[4..]) ? FrameRead.Frame : FrameRead.Malformed;
+        return Crc32C.Of(payload) == BinaryPrimitives.ReadUInt32LittleEndian(header[4..])
+            ? FrameRead.Frame
+            : FrameRead.Malformed;
     }
 }

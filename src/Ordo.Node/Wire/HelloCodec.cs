@@ -3,8 +3,12 @@ using Ordo.State;
 
 namespace Ordo.Node.Wire;
 
-/// <summary>The first frame in each direction of a peer connection: either side's hello, or the reason why it closes.</summary>
-/// <remarks>Its first bytes are fixed for all versions to come: a member of another one gets a sentence and no riddle.</remarks>
+/// <summary>
+/// The first frame in each direction of a peer connection: either side's hello, or the reason why it closes.
+/// </summary>
+/// <remarks>
+/// Its first bytes are fixed for all versions to come: a member of another one gets a sentence and no riddle.
+/// </remarks>
 public static class HelloCodec
 {
     public const byte Version = 7; // Of hello and messages: two more than the feature level that the sender knows.
@@ -70,7 +74,10 @@ public static class HelloCodec
         var version = reader.Byte();
         if (version is < OldestVersion or > Version)
         {
-            return (null, $"The peer speaks version {version} of the peer protocol, this member version {Version}. Update the older one.");
+            return (
+                null,
+                $"The peer speaks version {version} of the peer protocol, this member version {Version}. Update the older one."
+            );
         }
 
         var kind = reader.Byte();
@@ -81,11 +88,23 @@ public static class HelloCodec
         }
 
         var hello = new Hello(
-            new MemberId(reader.Byte()), new MemberId(reader.Byte()), RosterCodec.ReadMark(ref reader), RosterCodec.Read(ref reader),
-            reader.Bool() ? Incarnation.Read(ref reader) : null, reader.Bool(), version == OldestVersion ? FeatureLevel.First : reader.Byte());
+            new MemberId(reader.Byte()),
+            new MemberId(reader.Byte()),
+            RosterCodec.ReadMark(ref reader),
+            RosterCodec.Read(ref reader),
+            reader.Bool() ? Incarnation.Read(ref reader) : null,
+            reader.Bool(),
+            version == OldestVersion ? FeatureLevel.First : reader.Byte()
+        );
         if (version >= VersionWithLives)
         {
-            hello = hello with { From = new MemberId(hello.From.Value, reader.Count(Incarnation.MaxLife)), Peers = reader.Text(), Api = reader.Text(), IsSecure = reader.Bool() };
+            hello = hello with
+            {
+                From = new MemberId(hello.From.Value, reader.Count(Incarnation.MaxLife)),
+                Peers = reader.Text(),
+                Api = reader.Text(),
+                IsSecure = reader.Bool(),
+            };
         }
 
         if (version >= VersionWithRepairs)
@@ -96,9 +115,13 @@ public static class HelloCodec
         return kind == HelloKind && reader.IsComplete ? (hello, null) : (null, "The peer's greeting is malformed.");
     }
 
-    /// <summary>The feature level that the sender of a first frame knows: it refuses what later ones greet with.</summary>
+    /// <summary>
+    /// The feature level that the sender of a first frame knows: it refuses what later ones greet with.
+    /// </summary>
     public static int LevelOf(ReadOnlySpan<byte> payload) =>
-        payload.StartsWith(Magic) && payload.Length > Magic.Length && payload[Magic.Length] is >= OldestVersion and < Version and var version
+        payload.StartsWith(Magic)
+        && payload.Length > Magic.Length
+        && payload[Magic.Length] is >= OldestVersion and < Version and var version
             ? version - OldestVersion + FeatureLevel.First
             : FeatureLevel.Known;
 

@@ -5,7 +5,9 @@ using Ordo.State;
 
 namespace Ordo.Node.Wire;
 
-/// <summary>Peer messages ↔ bytes: one byte for the kind, then the fields in their order (docs/FORMATS.md, "Peer wire").</summary>
+/// <summary>
+/// Peer messages ↔ bytes: one byte for the kind, then the fields in their order (docs/FORMATS.md, "Peer wire").
+/// </summary>
 /// <remarks>Reading never throws on bad bytes; commands in a message read are slices of the frame.</remarks>
 public static class MessageCodec
 {
@@ -38,7 +40,9 @@ public static class MessageCodec
     {
         switch (message)
         {
-            case RaftMessage m: WriteRaft(writer, m); break;
+            case RaftMessage m:
+                WriteRaft(writer, m);
+                break;
             case ForwardedCommands m:
                 writer.Byte((byte)Kind.ForwardedCommands);
                 WriteForwarded(writer, m);
@@ -60,11 +64,14 @@ public static class MessageCodec
                 writer.UInt64(m.Hash.Content);
                 writer.UInt64(m.Hash.Chain);
                 break;
-            default: throw DoesNotTravel(message);
+            default:
+                throw DoesNotTravel(message);
         }
     }
 
-    /// <summary>Reads one message that fills the whole payload; null when it is malformed or of an unknown kind.</summary>
+    /// <summary>
+    /// Reads one message that fills the whole payload; null when it is malformed or of an unknown kind.
+    /// </summary>
     public static PeerMessage? TryRead(ReadOnlyMemory<byte> payload)
     {
         var reader = new ByteReader(payload.Span);
@@ -73,9 +80,18 @@ public static class MessageCodec
         {
             Kind.ForwardedCommands => ReadForwarded(ref reader, payload),
             Kind.ForwardRefused => new ForwardRefused(
-                reader.Var(), reader.Var(), reader.Bool(), reader.Text() is { Length: > 0 } reason ? reason : null),
+                reader.Var(),
+                reader.Var(),
+                reader.Bool(),
+                reader.Text() is { Length: > 0 } reason ? reason : null
+            ),
             Kind.MemberStatus => new MemberStatus(
-                ReadRole(ref reader), ReadIndex(ref reader), new AgeWord(reader.Signed(), reader.Bool()), Incarnation.Read(ref reader), new StateHash(reader.UInt64(), reader.UInt64())),
+                ReadRole(ref reader),
+                ReadIndex(ref reader),
+                new AgeWord(reader.Signed(), reader.Bool()),
+                Incarnation.Read(ref reader),
+                new StateHash(reader.UInt64(), reader.UInt64())
+            ),
             _ => ReadRaft(kind, ref reader, payload),
         };
         return reader.IsComplete ? message : null;
@@ -96,7 +112,9 @@ public static class MessageCodec
     {
         switch (message)
         {
-            case PreVoteRequest m: Head(writer, Kind.PreVoteRequest, m, m.LastIndex.Value, m.LastTerm.Value); break;
+            case PreVoteRequest m:
+                Head(writer, Kind.PreVoteRequest, m, m.LastIndex.Value, m.LastTerm.Value);
+                break;
             case PreVoteReply m:
                 Head(writer, Kind.PreVoteReply, m);
                 writer.Bool(m.Granted);
@@ -113,20 +131,39 @@ public static class MessageCodec
                 Head(writer, Kind.AppendRequest, m, m.Previous.Value, m.PreviousTerm.Value, m.Commit.Value);
                 EntryCodec.Write(writer, m.Entries.Span);
                 break;
-            case AppendAccepted m: Head(writer, Kind.AppendAccepted, m, m.Match.Value); break;
-            case AppendRejected m: Head(writer, Kind.AppendRejected, m, m.Rejected.Value, m.HintIndex.Value, m.HintTerm.Value); break;
-            case Heartbeat m: Head(writer, Kind.Heartbeat, m, m.Commit.Value, m.Round); break;
-            case HeartbeatReply m: Head(writer, Kind.HeartbeatReply, m, m.Round, m.Received.Value, m.Match.Value); break;
-            case CommitNotice m: Head(writer, Kind.CommitNotice, m, m.Commit.Value); break;
-            case ReadIndexRequest m: Head(writer, Kind.ReadIndexRequest, m, m.Ticket); break;
-            case ReadIndexReply m: Head(writer, Kind.ReadIndexReply, m, m.Ticket, m.Index.Value); break;
+            case AppendAccepted m:
+                Head(writer, Kind.AppendAccepted, m, m.Match.Value);
+                break;
+            case AppendRejected m:
+                Head(writer, Kind.AppendRejected, m, m.Rejected.Value, m.HintIndex.Value, m.HintTerm.Value);
+                break;
+            case Heartbeat m:
+                Head(writer, Kind.Heartbeat, m, m.Commit.Value, m.Round);
+                break;
+            case HeartbeatReply m:
+                Head(writer, Kind.HeartbeatReply, m, m.Round, m.Received.Value, m.Match.Value);
+                break;
+            case CommitNotice m:
+                Head(writer, Kind.CommitNotice, m, m.Commit.Value);
+                break;
+            case ReadIndexRequest m:
+                Head(writer, Kind.ReadIndexRequest, m, m.Ticket);
+                break;
+            case ReadIndexReply m:
+                Head(writer, Kind.ReadIndexReply, m, m.Ticket, m.Index.Value);
+                break;
             case SnapshotChunk m:
                 Head(writer, Kind.SnapshotChunk, m, m.Index.Value, m.IndexTerm.Value, m.Offset, m.Total);
                 writer.Blob(m.Bytes.Span);
                 break;
-            case SnapshotProgress m: Head(writer, Kind.SnapshotProgress, m, m.Index.Value, m.NextOffset); break;
-            case TimeoutNow m: Head(writer, Kind.TimeoutNow, m); break;
-            default: throw DoesNotTravel(message);
+            case SnapshotProgress m:
+                Head(writer, Kind.SnapshotProgress, m, m.Index.Value, m.NextOffset);
+                break;
+            case TimeoutNow m:
+                Head(writer, Kind.TimeoutNow, m);
+                break;
+            default:
+                throw DoesNotTravel(message);
         }
     }
 
@@ -148,7 +185,13 @@ public static class MessageCodec
             Kind.ReadIndexRequest => new ReadIndexRequest(term, r.Signed()),
             Kind.ReadIndexReply => new ReadIndexReply(term, r.Signed(), ReadIndex(ref r)),
             Kind.SnapshotChunk => new SnapshotChunk(
-                term, ReadIndex(ref r), ReadTerm(ref r), r.Signed(), r.Signed(), ReadBlob(ref r, payload)),
+                term,
+                ReadIndex(ref r),
+                ReadTerm(ref r),
+                r.Signed(),
+                r.Signed(),
+                ReadBlob(ref r, payload)
+            ),
             Kind.SnapshotProgress => new SnapshotProgress(term, ReadIndex(ref r), r.Signed()),
             Kind.TimeoutNow => new TimeoutNow(term),
             _ => null,
@@ -200,6 +243,7 @@ public static class MessageCodec
     }
 
     private static LogIndex ReadIndex(ref ByteReader r) => EntryCodec.ReadIndex(ref r);
+
     private static Term ReadTerm(ref ByteReader r) => EntryCodec.ReadTerm(ref r);
 
     /// <summary>What every message of the order begins with: its kind, its term, and its numbers.</summary>
@@ -213,5 +257,6 @@ public static class MessageCodec
         }
     }
 
-    private static ArgumentException DoesNotTravel(PeerMessage message) => new($"{message.GetType().Name} does not travel.", nameof(message));
+    private static ArgumentException DoesNotTravel(PeerMessage message) =>
+        new($"{message.GetType().Name} does not travel.", nameof(message));
 }

@@ -40,7 +40,9 @@ public static class RosterCodec
         return reader.IsComplete ? identity : null;
     }
 
-    /// <summary>The command of an entry that changes the members: the order reads its head, and members all of it.</summary>
+    /// <summary>
+    /// The command of an entry that changes the members: the order reads its head, and members all of it.
+    /// </summary>
     internal static void WriteEntry(ByteWriter writer, Roster roster)
     {
         roster.Membership.Write(writer);
@@ -52,7 +54,9 @@ public static class RosterCodec
     {
         var reader = new ByteReader(command);
         _ = Membership.Read(ref reader);
-        return Read(ref reader) is { } roster && reader.IsComplete ? roster : throw new MemberInvariantException("An entry that changes the members cannot be read.");
+        return Read(ref reader) is { } roster && reader.IsComplete
+            ? roster
+            : throw new MemberInvariantException("An entry that changes the members cannot be read.");
     }
 
     private static Incarnation[] ReadStarts(ref ByteReader reader)
@@ -66,11 +70,19 @@ public static class RosterCodec
         return starts;
     }
 
-    /// <summary>A cluster of voters that never changed is written as it always was; any other begins with another first byte.</summary>
+    /// <summary>
+    /// A cluster of voters that never changed is written as it always was; any other begins with another first byte.
+    /// </summary>
     internal static void Write(ByteWriter writer, Roster? roster)
     {
-        var isPlain = roster is not { IsSecure: true } && (roster?.Seats ?? []).All(seat => seat == new Seat(seat.Id.Number, seat.Mark));
-        writer.Byte(roster is null ? None : isPlain && roster.Version == 0 ? OfVoters : OfSeats);
+        var isPlain =
+            roster is not { IsSecure: true }
+            && (roster?.Seats ?? []).All(seat => seat == new Seat(seat.Id.Number, seat.Mark));
+        writer.Byte(
+            roster is null ? None
+            : isPlain && roster.Version == 0 ? OfVoters
+            : OfSeats
+        );
         if (roster is null)
         {
             return;
@@ -118,15 +130,27 @@ public static class RosterCodec
         for (var i = 0; i < count && !reader.Failed; i++)
         {
             var (number, mark) = (reader.Byte(), ReadMark(ref reader));
-            seats.Add(form == OfVoters
-                ? new Seat(new MemberId(number), mark)
-                : new Seat(new MemberId(number, reader.Count(Incarnation.MaxLife)), mark, reader.Bool(), reader.Bool(), reader.Text(), reader.Text()));
+            seats.Add(
+                form == OfVoters
+                    ? new Seat(new MemberId(number), mark)
+                    : new Seat(
+                        new MemberId(number, reader.Count(Incarnation.MaxLife)),
+                        mark,
+                        reader.Bool(),
+                        reader.Bool(),
+                        reader.Text(),
+                        reader.Text()
+                    )
+            );
         }
 
-        return form == OfVoters ? new Roster(cluster, seats) : new Roster(cluster, seats, reader.Signed(), reader.Bool());
+        return form == OfVoters
+            ? new Roster(cluster, seats)
+            : new Roster(cluster, seats, reader.Signed(), reader.Bool());
     }
 
-    internal static void WriteMark(ByteWriter writer, Guid mark) => mark.TryWriteBytes(writer.Take(MarkBytes), bigEndian: true, out _);
+    internal static void WriteMark(ByteWriter writer, Guid mark) =>
+        mark.TryWriteBytes(writer.Take(MarkBytes), bigEndian: true, out _);
 
     internal static Guid ReadMark(ref ByteReader reader) =>
         reader.Raw(MarkBytes) is { Length: MarkBytes } bytes ? new Guid(bytes, bigEndian: true) : Guid.Empty;

@@ -5,8 +5,12 @@ using Ordo.Machine;
 
 namespace Ordo.Ordering.Raft;
 
-/// <summary>Who takes part: those with a vote, and learners, who get everything and never vote (thesis §4.2.1).</summary>
-/// <remarks>It comes as an entry of its own kind, and is in force from the moment that an entry is in the log (thesis §4.1).</remarks>
+/// <summary>
+/// Who takes part: those with a vote, and learners, who get everything and never vote (thesis §4.2.1).
+/// </summary>
+/// <remarks>
+/// It comes as an entry of its own kind, and is in force from the moment that an entry is in the log (thesis §4.1).
+/// </remarks>
 public sealed class Membership
 {
     public Membership(IEnumerable<MemberId> voters, IEnumerable<MemberId>? learners = null)
@@ -26,7 +30,9 @@ public sealed class Membership
 
     public IReadOnlyList<MemberId> All { get; }
 
-    /// <summary>Reads what stands at the beginning of an entry's command; what follows it there is the driver's.</summary>
+    /// <summary>
+    /// Reads what stands at the beginning of an entry's command; what follows it there is the driver's.
+    /// </summary>
     public static Membership Read(ReadOnlySpan<byte> command)
     {
         var reader = new ByteReader(command);
@@ -38,7 +44,9 @@ public sealed class Membership
     {
         var voters = ReadMembers(ref reader);
         var learners = ReadMembers(ref reader);
-        return reader.Failed ? throw new OrderInvariantException("An entry that changes the members cannot be read.") : new Membership(voters, learners);
+        return reader.Failed
+            ? throw new OrderInvariantException("An entry that changes the members cannot be read.")
+            : new Membership(voters, learners);
     }
 
     public void Write(ByteWriter writer)
@@ -54,8 +62,11 @@ public sealed class Membership
         }
     }
 
-    /// <summary>Whether any majority of the one has a member in common with any majority of the other: one vote differs at most.</summary>
-    public bool IsStepFrom(Membership before) => Voters.Except(before.Voters).Count() + before.Voters.Except(Voters).Count() <= 1;
+    /// <summary>
+    /// Whether any majority of the one has a member in common with any majority of the other: one vote differs at most.
+    /// </summary>
+    public bool IsStepFrom(Membership before) =>
+        Voters.Except(before.Voters).Count() + before.Voters.Except(Voters).Count() <= 1;
 
     private static List<MemberId> ReadMembers(ref ByteReader reader)
     {

@@ -16,7 +16,9 @@ internal enum SendMode
     Snapshot,
 }
 
-/// <summary>What a leader knows of one follower (nextIndex and matchIndex of figure 2, and the window of messages under way).</summary>
+/// <summary>
+/// What a leader knows of one follower (nextIndex and matchIndex of figure 2, and the window of messages under way).
+/// </summary>
 internal sealed class Progress(MemberId member)
 {
     private readonly Queue<LogIndex> _inflight = new();
@@ -41,13 +43,17 @@ internal sealed class Progress(MemberId member)
     /// <summary>Heard from since the last quorum check.</summary>
     public bool Active { get; set; }
 
-    /// <summary>Heard from since the check before the last one: a silence right after a check gives nothing up.</summary>
+    /// <summary>
+    /// Heard from since the check before the last one: a silence right after a check gives nothing up.
+    /// </summary>
     public bool Answers => Active || _activeBefore;
 
     /// <summary>The newest read round it confirmed.</summary>
     public long Round { get; set; }
 
-    /// <summary>The last entry sent before the heartbeat of <see cref="MarkedRound"/>: the answer must show it as received.</summary>
+    /// <summary>
+    /// The last entry sent before the heartbeat of <see cref="MarkedRound"/>: the answer must show it as received.
+    /// </summary>
     public LogIndex SentAtMark { get; private set; }
 
     /// <summary>The heartbeat whose answer is awaited to find what is lost.</summary>
@@ -72,10 +78,14 @@ internal sealed class Progress(MemberId member)
 
     public bool ReadPending { get; set; }
 
-    /// <summary>What was sent is lost, or the follower takes nothing for now: one piece is sent, and more once it has moved on.</summary>
+    /// <summary>
+    /// What was sent is lost, or the follower takes nothing for now: one piece is sent, and more once it has moved on.
+    /// </summary>
     public bool AsksWithOneChunk { get; set; }
 
-    /// <summary>The round of heartbeats behind which the probe or piece was sent: the answer to a later one shows a loss.</summary>
+    /// <summary>
+    /// The round of heartbeats behind which the probe or piece was sent: the answer to a later one shows a loss.
+    /// </summary>
     public long SentInRound { get; set; }
 
     public int InflightCount => _inflight.Count;
@@ -164,7 +174,9 @@ internal sealed class Progress(MemberId member)
         return true;
     }
 
-    /// <summary>The logs agree up to <paramref name="received"/>, flushed there or not: from now on messages follow each other.</summary>
+    /// <summary>
+    /// The logs agree up to <paramref name="received"/>, flushed there or not: from now on messages follow each other.
+    /// </summary>
     public void StartPipeline(LogIndex received)
     {
         Mode = SendMode.Pipeline;

@@ -3,8 +3,12 @@ using System.Collections.Generic;
 
 namespace Ordo.Ordering.Raft;
 
-/// <summary>The end of the log that is kept in memory: everything behind <see cref="Base"/>, the last entry that was cut off.</summary>
-/// <remarks>It also knows how far the log is flushed, also while entries are replaced under a flush that is under way.</remarks>
+/// <summary>
+/// The end of the log that is kept in memory: everything behind <see cref="Base"/>, the last entry that was cut off.
+/// </summary>
+/// <remarks>
+/// It also knows how far the log is flushed, also while entries are replaced under a flush that is under way.
+/// </remarks>
 public sealed class RaftLog
 {
     private readonly List<Entry> _entries = [];
@@ -36,7 +40,9 @@ public sealed class RaftLog
     /// <summary>Up to here the log as it is now is flushed.</summary>
     public LogIndex Flushed { get; private set; }
 
-    /// <summary>The last entry that was taken to be written; it is flushed when <see cref="Written"/> says so.</summary>
+    /// <summary>
+    /// The last entry that was taken to be written; it is flushed when <see cref="Written"/> says so.
+    /// </summary>
     public LogIndex WrittenUpTo { get; private set; }
 
     public bool HasUnwritten => WrittenUpTo < Last;
@@ -54,7 +60,9 @@ public sealed class RaftLog
         return index == Base ? BaseTerm : this[index].Term;
     }
 
-    /// <summary>Whether the log holds an entry of this term at this index (the consistency check of AppendEntries).</summary>
+    /// <summary>
+    /// Whether the log holds an entry of this term at this index (the consistency check of AppendEntries).
+    /// </summary>
     public bool Matches(LogIndex index, Term term) => TermAt(index) == term;
 
     /// <summary>Whether a candidate's log is at least as up to date as this one (paper §5.4.1).</summary>
@@ -71,7 +79,9 @@ public sealed class RaftLog
         _entries.Add(entry);
     }
 
-    /// <summary>Removes all entries behind <paramref name="last"/>; also from what a flush under way will report.</summary>
+    /// <summary>
+    /// Removes all entries behind <paramref name="last"/>; also from what a flush under way will report.
+    /// </summary>
     public void TruncateAfter(LogIndex last)
     {
         _entries.RemoveRange(checked((int)(last - Base)), checked((int)(Last - last)));
@@ -91,7 +101,9 @@ public sealed class RaftLog
         WrittenUpTo = index;
     }
 
-    /// <summary>How far back from an index the log goes with so many entries of so many bytes; at most to <see cref="Base"/>.</summary>
+    /// <summary>
+    /// How far back from an index the log goes with so many entries of so many bytes; at most to <see cref="Base"/>.
+    /// </summary>
     public LogIndex StepBack(LogIndex from, int entries, long bytes)
     {
         var at = from;
@@ -115,7 +127,8 @@ public sealed class RaftLog
             return;
         }
 
-        var term = TermAt(index) ?? throw new OrderInvariantException($"Cannot cut the log at {index}: it ends at {Last}.");
+        var term = TermAt(index)
+            ?? throw new OrderInvariantException($"Cannot cut the log at {index}: it ends at {Last}.");
         _entries.RemoveRange(0, checked((int)(index - Base)));
         _slice = [];
         Base = index;
@@ -124,7 +137,9 @@ public sealed class RaftLog
         WrittenUpTo = LogIndex.Max(WrittenUpTo, index);
     }
 
-    /// <summary>The entries from an index on that fit, at least one. Two followers at the same place share the copy.</summary>
+    /// <summary>
+    /// The entries from an index on that fit, at least one. Two followers at the same place share the copy.
+    /// </summary>
     public ReadOnlyMemory<Entry> Slice(LogIndex from, int maxBytes)
     {
         if (from > Last)
@@ -163,7 +178,9 @@ public sealed class RaftLog
     /// <summary>What was taken last is flushed.</summary>
     public void Written() => Flushed = LogIndex.Max(Flushed, WrittenUpTo);
 
-    /// <summary>The largest index up to one whose term is at most <paramref name="term"/>: nothing behind it can match.</summary>
+    /// <summary>
+    /// The largest index up to one whose term is at most <paramref name="term"/>: nothing behind it can match.
+    /// </summary>
     public LogIndex LastWithTermAtMost(LogIndex index, Term term)
     {
         var at = LogIndex.Min(index, Last);

@@ -4,8 +4,8 @@ using Ordo.Machine;
 
 namespace Ordo.Ordering.Raft;
 
-// Elections and leadership: paper §5.2 and §5.4.1; pre-vote: thesis §9.6; check-quorum: thesis §6.2; a member that hears a leader does
-// not vote: thesis §4.2.3.
+// Elections and leadership: paper §5.2 and §5.4.1; pre-vote: thesis §9.6; check-quorum: thesis §6.2; a member that
+// hears a leader does not vote: thesis §4.2.3.
 public sealed partial class RaftMachine
 {
     private readonly HashSet<MemberId> _supporters = [];
@@ -17,7 +17,9 @@ public sealed partial class RaftMachine
     private MemberId _lost;
     private Instant _turnsUntil = Instant.Never;
 
-    /// <summary>A leader was heard within the shortest election time-out, so that nobody else may be elected meanwhile.</summary>
+    /// <summary>
+    /// A leader was heard within the shortest election time-out, so that nobody else may be elected meanwhile.
+    /// </summary>
     private bool HearsLeader =>
         (_options.PreVote || _options.CheckQuorum)
         && (Role == RaftRole.Leader || (!Leader.IsNone && _now - _leaderHeard < _options.ElectionTimeoutMin));
@@ -34,7 +36,8 @@ public sealed partial class RaftMachine
         ResetElectionTimer();
         if (_now < _turnsUntil)
         {
-            // Everybody has a turn before this member's next: a refusal by one that still heard the leader costs no whole time-out.
+            // Everybody has a turn before this member's next: a refusal by one that still heard the leader costs no
+            // whole time-out.
             _electionDeadline = _now + (_voters.Count * _options.ClosedLinkStagger);
         }
     }
@@ -86,7 +89,11 @@ public sealed partial class RaftMachine
 
     private void AnswerPreVote(MemberId from, PreVoteRequest request)
     {
-        var granted = request.Term > Term && !HearsLeader && _log.IsUpToDate(request.LastIndex, request.LastTerm) && !GoesBefore(from, request);
+        var granted =
+            request.Term > Term
+            && !HearsLeader
+            && _log.IsUpToDate(request.LastIndex, request.LastTerm)
+            && !GoesBefore(from, request);
         if (granted && _now < _turnsUntil)
         {
             // Its campaign is under way: this member's turn comes when that has had its time.
@@ -98,7 +105,9 @@ public sealed partial class RaftMachine
 
     /// <summary>Of two with equal logs that campaign at once after a lost leader, the first in turn goes on.</summary>
     private bool GoesBefore(MemberId other, PreVoteRequest request) =>
-        Role == RaftRole.PreCandidate && _now < _turnsUntil && (request.LastIndex, request.LastTerm) == (_log.Last, _log.LastTerm)
+        Role == RaftRole.PreCandidate
+        && _now < _turnsUntil
+        && (request.LastIndex, request.LastTerm) == (_log.Last, _log.LastTerm)
         && TurnOf(_options.Self) < TurnOf(other);
 
     private void CountPreVote(MemberId from, PreVoteReply reply)
@@ -157,7 +166,9 @@ public sealed partial class RaftMachine
         }
     }
 
-    private bool IsSupported() => _voting.Length > 0 && Array.FindAll(_voting, voter => _supporters.Contains(voter.Member)).Length >= _voters.Majority;
+    private bool IsSupported() =>
+        _voting.Length > 0
+        && Array.FindAll(_voting, voter => _supporters.Contains(voter.Member)).Length >= _voters.Majority;
 
     private void BecomeLeader()
     {
@@ -220,16 +231,22 @@ public sealed partial class RaftMachine
         return heard >= _voters.Majority;
     }
 
-    /// <summary>A majority has flushed more than this leader: it goes on without it. Where members share a disk, none is ahead.</summary>
+    /// <summary>
+    /// A majority has flushed more than this leader: it goes on without it. Where members share a disk, none is ahead.
+    /// </summary>
     private bool OthersAreAhead()
     {
         var ahead = Array.FindAll(_voting, voter => voter.Member != _options.Self && voter.Match > _log.Flushed).Length;
 
-        // When the disk hangs for long, one suffices: the others may lag behind just because this leader cannot read its snapshot for them.
+        // When the disk hangs for long, one suffices: the others may lag behind just because this leader cannot read
+        // its snapshot for them.
         return ahead >= (_now - _persistSince < 2 * _options.ElectionTimeoutMax ? _voters.Majority : 1);
     }
 
-    /// <summary>A new term: what is held back for the old one is void, and nothing is known to match the log of a leader to come.</summary>
+    /// <summary>
+    /// A new term: what is held back for the old one is void, and nothing is known to match the log of a leader to
+    /// come.
+    /// </summary>
     private void EnterTerm(Term term, MemberId vote)
     {
         _held.Clear();
@@ -241,7 +258,9 @@ public sealed partial class RaftMachine
         SetHardState(term, vote);
     }
 
-    /// <summary>Follows in a term, maybe without knowing its leader yet; whatever belonged to an earlier term is over.</summary>
+    /// <summary>
+    /// Follows in a term, maybe without knowing its leader yet; whatever belonged to an earlier term is over.
+    /// </summary>
     private void BecomeFollower(Term term, MemberId leader)
     {
         if (Role == RaftRole.Leader)

@@ -5,8 +5,9 @@ using Ordo.Machine;
 
 namespace Ordo.Ordering.Raft;
 
-// Members come and go by one vote at a time: thesis §4.1 to §4.2.2. As its author found later (raft-dev, July 2015), a leader must have
-// committed an entry of its own term before: else an uncommitted change of an earlier leader and its own could have separate majorities.
+// Members come and go by one vote at a time: thesis §4.1 to §4.2.2. As its author found later (raft-dev, July 2015), a
+// leader must have committed an entry of its own term before: else an uncommitted change of an earlier leader and its
+// own could have separate majorities.
 public sealed partial class RaftMachine
 {
     private readonly List<(LogIndex Since, Membership Members)> _memberships = []; // The one of the snapshot, and those of the log behind it.
@@ -21,7 +22,10 @@ public sealed partial class RaftMachine
 
     private bool HasVote => _voters.PlaceOf(_options.Self) >= 0;
 
-    /// <summary>Whether it may stand for election: until its removal is committed nobody else may be able to win (thesis §4.2.2).</summary>
+    /// <summary>
+    /// Whether it may stand for election: until its removal is committed nobody else may be able to win (thesis
+    /// §4.2.2).
+    /// </summary>
     private bool MayCampaign
     {
         get
@@ -47,15 +51,25 @@ public sealed partial class RaftMachine
     /// <summary>Who votes, by the same entry.</summary>
     public VoterSet Voters => _voters;
 
-    /// <summary>Whether this member leads, and another one holds all that was committed at the last heartbeat.</summary>
-    public bool HasCaughtUp(MemberId member) => Role == RaftRole.Leader && ProgressOf(member) is { Mode: SendMode.Pipeline } progress && progress.Match >= _committedAtHeartbeat;
+    /// <summary>
+    /// Whether this member leads, and another one holds all that was committed at the last heartbeat.
+    /// </summary>
+    public bool HasCaughtUp(MemberId member) =>
+        Role == RaftRole.Leader
+        && ProgressOf(member) is { Mode: SendMode.Pipeline } progress
+        && progress.Match >= _committedAtHeartbeat;
 
     /// <summary>Offers another membership, of which one vote differs at most.</summary>
-    /// <remarks>False when this member does not lead, or the change before is not committed yet: it may be offered again.</remarks>
+    /// <remarks>
+    /// False when this member does not lead, or the change before is not committed yet: it may be offered again.
+    /// </remarks>
     /// <param name="command">It begins with the <see cref="Membership"/>.</param>
     public bool TryChange(MemberId origin, ReadOnlyMemory<byte> command)
     {
-        if (CommitIndex < LogIndex.Max(_termStart, _memberships[^1].Since) || !Membership.Read(command.Span).IsStepFrom(Members))
+        if (
+            CommitIndex < LogIndex.Max(_termStart, _memberships[^1].Since)
+            || !Membership.Read(command.Span).IsStepFrom(Members)
+        )
         {
             return false;
         }
@@ -141,7 +155,9 @@ public sealed partial class RaftMachine
         return count;
     }
 
-    /// <summary>A leader without a vote goes once that is committed, and has the most advanced voter take over (thesis §4.2.2).</summary>
+    /// <summary>
+    /// A leader without a vote goes once that is committed, and has the most advanced voter take over (thesis §4.2.2).
+    /// </summary>
     private void ResignIfRemoved()
     {
         if (HasVote || CommitIndex < _memberships[^1].Since)

@@ -3,13 +3,18 @@ using Ordo.Machine;
 
 namespace Ordo.Ordering.Raft;
 
-// Linearizable reads without a log entry: ReadIndex, paper §8 and thesis §6.4. There is no lease: a leader's clock proves nothing.
+// Linearizable reads without a log entry: ReadIndex, paper §8 and thesis §6.4. There is no lease: a leader's clock
+// proves nothing.
 public sealed partial class RaftMachine
 {
-    /// <summary>The most barriers of followers that wait at a leader; beyond it they are dropped and asked again.</summary>
+    /// <summary>
+    /// The most barriers of followers that wait at a leader; beyond it they are dropped and asked again.
+    /// </summary>
     private const int MaxWaitingReads = 65_536;
 
-    /// <summary>The most barriers that wait for a leader's answer; when it is reached, all of them are asked anew.</summary>
+    /// <summary>
+    /// The most barriers that wait for a leader's answer; when it is reached, all of them are asked anew.
+    /// </summary>
     private const int MaxForwardedReads = 1024;
 
     private readonly List<(MemberId From, long Ticket)> _readsWaiting = [];
@@ -20,8 +25,9 @@ public sealed partial class RaftMachine
     private long _round;
 
     /// <summary>Asks for a point in the order that covers everything acknowledged before this call.</summary>
-    /// <remarks>The effects answer with the same ticket, unless the answer is lost: the caller asks again under a new one after a while.
-    /// Tickets are never used again, not after a restart either: a late answer must not pass a newer barrier.</remarks>
+    /// <remarks>The effects answer with the same ticket, unless the answer is lost: the caller asks again under a new
+    /// one after a while. Tickets are never used again, not after a restart either: a late answer must not pass a newer
+    /// barrier.</remarks>
     public void Barrier(long ticket)
     {
         if (Role == RaftRole.Leader)
@@ -70,8 +76,12 @@ public sealed partial class RaftMachine
         _effects.BarriersPassed.Add((reply.Ticket, reply.Index));
     }
 
-    /// <summary>Ends the round under way when a majority has confirmed it, then starts the next for those who waited.</summary>
-    /// <remarks>A read joins only a round that starts after it came; none starts before an entry of the own term is committed.</remarks>
+    /// <summary>
+    /// Ends the round under way when a majority has confirmed it, then starts the next for those who waited.
+    /// </summary>
+    /// <remarks>
+    /// A read joins only a round that starts after it came; none starts before an entry of the own term is committed.
+    /// </remarks>
     private void ConfirmReads()
     {
         if (_readsInRound.Count > 0 && RoundConfirmed())

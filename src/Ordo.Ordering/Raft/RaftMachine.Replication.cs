@@ -12,7 +12,8 @@ public sealed partial class RaftMachine
     private LogIndex _termStart;
     private long _uncommittedBytes;
 
-    // Follower: how far the log is known to equal the leader's, how far that is committed as told, and what of it was acknowledged.
+    // Follower: how far the log is known to equal the leader's, how far that is committed as told, and what of it was
+    // acknowledged.
     private LogIndex _matched;
     private LogIndex _told;
     private LogIndex _acknowledged;
@@ -24,9 +25,14 @@ public sealed partial class RaftMachine
     public bool AcceptsCommands =>
         Role == RaftRole.Leader && _transferTo.IsNone && _uncommittedBytes <= _options.MaxUncommittedBytes;
 
-    /// <summary>Offers a command of a member. False when this one does not order or is too busy: it may be offered again.</summary>
-    /// <param name="isNews">Whether somebody at any member may wait for it: then all hear at once that it is ordered.</param>
-    public bool TrySubmit(MemberId origin, ReadOnlyMemory<byte> command, bool isNews = false) => TryAppend(origin, command, EntryKind.Command, isNews);
+    /// <summary>
+    /// Offers a command of a member. False when this one does not order or is too busy: it may be offered again.
+    /// </summary>
+    /// <param name="isNews">
+    /// Whether somebody at any member may wait for it: then all hear at once that it is ordered.
+    /// </param>
+    public bool TrySubmit(MemberId origin, ReadOnlyMemory<byte> command, bool isNews = false) =>
+        TryAppend(origin, command, EntryKind.Command, isNews);
 
     private bool TryAppend(MemberId origin, ReadOnlyMemory<byte> command, EntryKind kind, bool isNews)
     {
@@ -63,7 +69,9 @@ public sealed partial class RaftMachine
         }
     }
 
-    /// <summary>Commits what a majority has flushed, if it is of the own term (figure 8: never an older one by counting).</summary>
+    /// <summary>
+    /// Commits what a majority has flushed, if it is of the own term (figure 8: never an older one by counting).
+    /// </summary>
     private void AdvanceLeaderCommit()
     {
         for (var place = 0; place < _voting.Length; place++)
@@ -139,7 +147,9 @@ public sealed partial class RaftMachine
         return last;
     }
 
-    /// <summary>Members with waiting clients hear of a new commit index at once, even before they have flushed so far.</summary>
+    /// <summary>
+    /// Members with waiting clients hear of a new commit index at once, even before they have flushed so far.
+    /// </summary>
     private void TellCommit(Progress to)
     {
         var known = LogIndex.Min(CommitIndex, to.Mode == SendMode.Pipeline ? to.Next - 1 : to.Match);
@@ -181,14 +191,17 @@ public sealed partial class RaftMachine
         AdvanceCommit(LogIndex.Min(LogIndex.Max(request.Commit, _told), _matched));
     }
 
-    /// <summary>A leader with another entry in the place of a committed one has won by the votes of members that forgot it.</summary>
+    /// <summary>
+    /// A leader with another entry in the place of a committed one has won by the votes of members that forgot it.
+    /// </summary>
     private void ExpectOwnHistory(MemberId leader, LogIndex index, Term term)
     {
         if (_log.TermAt(index) is { } own && own != term)
         {
             throw new OrderInvariantException(
                 $"Entry {index} is ordered for ever, and member {leader} leads with another one in its place: members were set back to older copies of their directories, and ids were given twice. "
-                + "See docs/OPERATIONS.md, \"Never restore a directory\".");
+                    + "See docs/OPERATIONS.md, \"Never restore a directory\"."
+            );
         }
     }
 
@@ -228,7 +241,9 @@ public sealed partial class RaftMachine
         return new AppendRejected(Term, request.Previous, hint, _log.TermAt(hint) ?? default);
     }
 
-    /// <summary>Acknowledges what of the leader's log is flushed; with a flush still to come, it waits for that.</summary>
+    /// <summary>
+    /// Acknowledges what of the leader's log is flushed; with a flush still to come, it waits for that.
+    /// </summary>
     private void AcknowledgeEntries()
     {
         var flushed = LogIndex.Min(_matched, _log.Flushed);
@@ -247,16 +262,24 @@ public sealed partial class RaftMachine
         if (Role == RaftRole.Leader && ProgressOf(from) is { } progress)
         {
             var probeArrived = progress.Mode == SendMode.Probe && reply.Match >= progress.Next - 1;
-            Acknowledged(progress, reply.Match, received: probeArrived ? LogIndex.Max(reply.Match, progress.ProbeEnd) : reply.Match);
+            Acknowledged(
+                progress,
+                reply.Match,
+                received: probeArrived ? LogIndex.Max(reply.Match, progress.ProbeEnd) : reply.Match
+            );
         }
     }
 
-    /// <summary>The follower has flushed up to one index and has up to another in memory: what it has need not be sent again.</summary>
+    /// <summary>
+    /// The follower has flushed up to one index and has up to another in memory: what it has need not be sent again.
+    /// </summary>
     private void Acknowledged(Progress from, LogIndex match, LogIndex received)
     {
         if (match > _log.Last)
         {
-            throw new OrderInvariantException($"Member {from.Member} acknowledges {match}, the log ends at {_log.Last}.");
+            throw new OrderInvariantException(
+                $"Member {from.Member} acknowledges {match}, the log ends at {_log.Last}."
+            );
         }
 
         from.Active = true;
@@ -327,16 +350,19 @@ public sealed partial class RaftMachine
 
         progress.Round = Math.Max(progress.Round, reply.Round);
         Acknowledged(progress, reply.Match, reply.Received);
-        var lost = progress.Mode == SendMode.Pipeline
-            ? reply.Round >= progress.MarkedRound && reply.Received < progress.SentAtMark
-            : reply.Round > progress.SentInRound;
+        var lost =
+            progress.Mode == SendMode.Pipeline
+                ? reply.Round >= progress.MarkedRound && reply.Received < progress.SentAtMark
+                : reply.Round > progress.SentInRound;
         if (lost)
         {
             RestartSending(progress); // What was sent before that heartbeat has not arrived.
         }
     }
 
-    /// <summary>What is under way may be lost: a pipeline goes back to the match, and a probe asks for its own again.</summary>
+    /// <summary>
+    /// What is under way may be lost: a pipeline goes back to the match, and a probe asks for its own again.
+    /// </summary>
     private static void RestartSending(Progress progress)
     {
         switch (progress.Mode)

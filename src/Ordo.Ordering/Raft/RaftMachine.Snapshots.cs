@@ -3,7 +3,8 @@ using Ordo.Machine;
 
 namespace Ordo.Ordering.Raft;
 
-// Snapshots: paper §7. The machine decides who needs one and moves its pieces; the driver writes, reads and installs it.
+// Snapshots: paper §7. The machine decides who needs one and moves its pieces; the driver writes, reads and installs
+// it.
 public sealed partial class RaftMachine
 {
     // Leader: the snapshot that is open for others, without its bytes.
@@ -19,8 +20,8 @@ public sealed partial class RaftMachine
     private Instant _noSnapshotBefore = Instant.Never;
 
     /// <summary>A snapshot up to this index is durable here, so that entries up to it may go.</summary>
-    /// <remarks>The last <paramref name="keep"/> of them stay, as far as they weigh no more than <paramref name="keepBytes"/>: they spare a
-    /// member that is a little behind the whole snapshot.</remarks>
+    /// <remarks>The last <paramref name="keep"/> of them stay, as far as they weigh no more than
+    /// <paramref name="keepBytes"/>: they spare a member that is a little behind the whole snapshot.</remarks>
     public void Compact(LogIndex snapshotIndex, int keep, long keepBytes)
     {
         var covered = LogIndex.Min(LogIndex.Min(snapshotIndex, _delivered), _log.Last);
@@ -28,13 +29,18 @@ public sealed partial class RaftMachine
         if (_snapshot is { } sending && AnyoneTakesSnapshot())
         {
             // Whoever gets it would need the next one if what comes behind it were gone by then. That has a limit, too.
-            limit = LogIndex.Min(limit, LogIndex.Max(sending.Index, _log.StepBack(covered, int.MaxValue, _options.MaxKeptForSnapshot)));
+            limit = LogIndex.Min(
+                limit,
+                LogIndex.Max(sending.Index, _log.StepBack(covered, int.MaxValue, _options.MaxKeptForSnapshot))
+            );
         }
 
         _log.CompactTo(limit);
     }
 
-    /// <summary>The snapshot asked for by <see cref="OrderEffects.WantSnapshot"/> is open; this says which one it is.</summary>
+    /// <summary>
+    /// The snapshot asked for by <see cref="OrderEffects.WantSnapshot"/> is open; this says which one it is.
+    /// </summary>
     public void SnapshotOpened(SnapshotPart snapshot)
     {
         _snapshotAsked = false;
@@ -48,7 +54,9 @@ public sealed partial class RaftMachine
         }
     }
 
-    /// <summary>The open snapshot was damaged, and there is another one: whoever takes it begins anew with that.</summary>
+    /// <summary>
+    /// The open snapshot was damaged, and there is another one: whoever takes it begins anew with that.
+    /// </summary>
     public void SnapshotReplaced()
     {
         foreach (var progress in _progress)
@@ -73,7 +81,9 @@ public sealed partial class RaftMachine
         }
     }
 
-    /// <summary>The snapshot to install is durable. False: more was delivered meanwhile, so that it must not become the state.</summary>
+    /// <summary>
+    /// The snapshot to install is durable. False: more was delivered meanwhile, so that it must not become the state.
+    /// </summary>
     /// <param name="members">Who took part at that index; null for those of <see cref="RaftOptions.Voters"/>.</param>
     public bool SnapshotInstalled(LogIndex index, Term term, Membership? members = null)
     {
@@ -105,7 +115,9 @@ public sealed partial class RaftMachine
         return true;
     }
 
-    /// <summary>The disk has taken the parts of that snapshot up to <paramref name="end"/>: the leader may send more.</summary>
+    /// <summary>
+    /// The disk has taken the parts of that snapshot up to <paramref name="end"/>: the leader may send more.
+    /// </summary>
     public void PartTaken(LogIndex index, long end)
     {
         if (index != _incomingIndex || end <= _takenEnd || end > _incomingEnd)
@@ -120,7 +132,9 @@ public sealed partial class RaftMachine
         }
     }
 
-    /// <summary>That snapshot could not be written for want of room: nothing changed, and after a while it is asked for again.</summary>
+    /// <summary>
+    /// That snapshot could not be written for want of room: nothing changed, and after a while it is asked for again.
+    /// </summary>
     public void SnapshotRefused(LogIndex index, Instant now)
     {
         _now = now;
@@ -152,7 +166,10 @@ public sealed partial class RaftMachine
         while (!to.ChunksSent)
         {
             var offset = Math.Min(to.SnapshotSent, snapshot.Total);
-            var bytes = to.Part is { } part && part.Index == snapshot.Index && offset >= part.Offset && offset < part.End ? part.Bytes[(int)(offset - part.Offset)..] : default;
+            var bytes =
+                to.Part is { } part && part.Index == snapshot.Index && offset >= part.Offset && offset < part.End
+                    ? part.Bytes[(int)(offset - part.Offset)..]
+                    : default;
             if (bytes.IsEmpty && offset < snapshot.Total)
             {
                 if (!to.ReadPending)
@@ -167,7 +184,10 @@ public sealed partial class RaftMachine
             bytes = bytes[..Math.Min(_options.SnapshotChunkBytes, bytes.Length)];
             Send(to.Member, new SnapshotChunk(Term, snapshot.Index, snapshot.Term, offset, snapshot.Total, bytes));
             to.SnapshotSent = offset + bytes.Length;
-            to.ChunksSent = to.AsksWithOneChunk || to.SnapshotSent >= snapshot.Total || to.SnapshotSent - to.SnapshotOffset >= _options.SnapshotChunksUnderWay * _options.SnapshotChunkBytes;
+            to.ChunksSent =
+                to.AsksWithOneChunk
+                || to.SnapshotSent >= snapshot.Total
+                || to.SnapshotSent - to.SnapshotOffset >= _options.SnapshotChunksUnderWay * _options.SnapshotChunkBytes;
         }
     }
 
@@ -185,11 +205,19 @@ public sealed partial class RaftMachine
         }
 
         progress.Active = true;
-        if (progress.Mode == SendMode.Snapshot && _snapshot is { } snapshot && reply.Index == snapshot.Index
-            && reply.NextOffset != progress.SnapshotOffset)
+        if (
+            progress.Mode == SendMode.Snapshot
+            && _snapshot is { } snapshot
+            && reply.Index == snapshot.Index
+            && reply.NextOffset != progress.SnapshotOffset
+        )
         {
-            // An answer that moves nothing is a second one to the same piece: answered by another piece, it would double all that follow.
-            progress.SnapshotSent = reply.NextOffset < progress.SnapshotOffset ? reply.NextOffset : Math.Max(progress.SnapshotSent, reply.NextOffset);
+            // An answer that moves nothing is a second one to the same piece: answered by another piece, it would
+            // double all that follow.
+            progress.SnapshotSent =
+                reply.NextOffset < progress.SnapshotOffset
+                    ? reply.NextOffset
+                    : Math.Max(progress.SnapshotSent, reply.NextOffset);
             progress.SnapshotOffset = reply.NextOffset;
             progress.AsksWithOneChunk = false;
             progress.ChunksSent = progress.SnapshotSent >= snapshot.Total; // All under way: the acknowledgement comes after the install.
@@ -232,7 +260,9 @@ public sealed partial class RaftMachine
 
     private void AnswerChunks(MemberId leader) => Send(leader, new SnapshotProgress(Term, _incomingIndex, _takenEnd));
 
-    /// <summary>Another leader's snapshot of the same index may have other bytes: its pieces do not go with these.</summary>
+    /// <summary>
+    /// Another leader's snapshot of the same index may have other bytes: its pieces do not go with these.
+    /// </summary>
     private void ForgetIncoming()
     {
         if (_incomingIndex > default(LogIndex))

@@ -9,8 +9,12 @@ public sealed partial class RaftMachine
     private Instant _transferDeadline;
     private bool _transferSent;
 
-    /// <summary>Hands leadership to another member, or to the one that suits best; no commands are taken meanwhile.</summary>
-    /// <remarks>It ends without success after an election time-out. Without a target the member with the most entries is chosen.</remarks>
+    /// <summary>
+    /// Hands leadership to another member, or to the one that suits best; no commands are taken meanwhile.
+    /// </summary>
+    /// <remarks>
+    /// It ends without success after an election time-out. Without a target the member with the most entries is chosen.
+    /// </remarks>
     public bool Transfer(MemberId to, Instant now)
     {
         _now = now;
@@ -32,7 +36,14 @@ public sealed partial class RaftMachine
         Progress? best = null;
         foreach (var progress in _voting)
         {
-            if (progress.Member != _options.Self && (best is null || progress.Match > best.Match || (progress.Match == best.Match && progress.Round > best.Round)))
+            if (
+                progress.Member != _options.Self
+                && (
+                    best is null
+                    || progress.Match > best.Match
+                    || (progress.Match == best.Match && progress.Round > best.Round)
+                )
+            )
             {
                 best = progress;
             }

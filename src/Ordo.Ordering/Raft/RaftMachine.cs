@@ -22,9 +22,18 @@ public enum RaftRole
 
 /// <summary>What a Raft member knows after a restart, read from its disk.</summary>
 /// <param name="SnapshotIndex">The last entry that the snapshot covers; 0 without one.</param>
-/// <param name="Members">Who took part at the end of the snapshot; null for those of <see cref="RaftOptions.Voters"/>.</param>
+/// <param name="Members">
+/// Who took part at the end of the snapshot; null for those of <see cref="RaftOptions.Voters"/>.
+/// </param>
 public sealed record RaftRecovery(
-    Term Term, MemberId Vote, LogIndex SnapshotIndex, Term SnapshotTerm, ReadOnlyMemory<Entry> Entries, LogIndex Commit, Membership? Members = null)
+    Term Term,
+    MemberId Vote,
+    LogIndex SnapshotIndex,
+    Term SnapshotTerm,
+    ReadOnlyMemory<Entry> Entries,
+    LogIndex Commit,
+    Membership? Members = null
+)
 {
     /// <summary>A member that was just formed.</summary>
     public static RaftRecovery Empty { get; } = new(default, default, default, default, default, default);
@@ -32,17 +41,18 @@ public sealed record RaftRecovery(
 
 /// <summary>Raft as a pure machine. This file holds the state of figure 2 and the rules for all servers.</summary>
 /// <remarks>
-/// <para>It is driven by calls, never waits, and <see cref="Collect"/> gives what it wants done after a turn. Duties of the driver:
-/// (1) persist what <see cref="OrderEffects.Persist"/> holds and call <see cref="Persisted"/> once it is flushed, one batch at a time;
-/// (2) send <see cref="OrderEffects.Messages"/> at once: the machine holds back by itself what asserts something not yet flushed;
-/// (3) hand <see cref="OrderEffects.Delivered"/> to the state machine in order. A broken invariant throws
-/// <see cref="OrderInvariantException"/>, upon which the member stops.</para>
-/// <para>"Paper" is Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", extended version, 2014; "thesis" is
-/// Ongaro, 2014.</para>
-/// <para>Persist before send: a message is created only by <see cref="Send"/>, which holds it back until the term and vote of that moment
-/// are flushed, and an acknowledgement of entries is never created before they are flushed (<see cref="RaftLog.Flushed"/>). The one
-/// exception is the paper's (thesis §10.2.1): a leader sends entries while its own flush runs, and counts itself only up to what is
-/// flushed. Delivery never passes min(commit, flushed here).</para>
+/// <para>It is driven by calls, never waits, and <see cref="Collect"/> gives what it wants done after a turn. Duties of
+/// the driver: (1) persist what <see cref="OrderEffects.Persist"/> holds and call <see cref="Persisted"/> once it is
+/// flushed, one batch at a time; (2) send <see cref="OrderEffects.Messages"/> at once: the machine holds back by itself
+/// what asserts something not yet flushed; (3) hand <see cref="OrderEffects.Delivered"/> to the state machine in order.
+/// A broken invariant throws <see cref="OrderInvariantException"/>, upon which the member stops.</para>
+/// <para>"Paper" is Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm", extended version,
+/// 2014; "thesis" is Ongaro, 2014.</para>
+/// <para>Persist before send: a message is created only by <see cref="Send"/>, which holds it back until the term and
+/// vote of that moment are flushed, and an acknowledgement of entries is never created before they are flushed
+/// (<see cref="RaftLog.Flushed"/>). The one exception is the paper's (thesis §10.2.1): a leader sends entries while its
+/// own flush runs, and counts itself only up to what is flushed. Delivery never passes min(commit, flushed
+/// here).</para>
 /// </remarks>
 public sealed partial class RaftMachine
 {
@@ -87,13 +97,17 @@ public sealed partial class RaftMachine
         }
     }
 
-    /// <summary>Counts the leaders: each new one has a higher term. What a leader of an older term does is void.</summary>
+    /// <summary>
+    /// Counts the leaders: each new one has a higher term. What a leader of an older term does is void.
+    /// </summary>
     public Term Term { get; private set; }
 
     /// <summary>What this member does in that term.</summary>
     public RaftRole Role { get; private set; }
 
-    /// <summary>The member that orders at the moment, as far as known here; <see cref="MemberId.None"/> otherwise.</summary>
+    /// <summary>
+    /// The member that orders at the moment, as far as known here; <see cref="MemberId.None"/> otherwise.
+    /// </summary>
     public MemberId Leader { get; private set; }
 
     /// <summary>Everything up to here is ordered for ever, as far as known here.</summary>
@@ -108,14 +122,19 @@ public sealed partial class RaftMachine
     /// <summary>The last entry that the log no longer holds in memory.</summary>
     public LogIndex BaseIndex => _log.Base;
 
-    /// <summary>The term of an entry, or null when it is cut off or not there. For checkers and for naming snapshots.</summary>
+    /// <summary>
+    /// The term of an entry, or null when it is cut off or not there. For checkers and for naming snapshots.
+    /// </summary>
     public Term? TermAt(LogIndex index) => _log.TermAt(index);
 
     /// <summary>The entry at an index behind <see cref="BaseIndex"/>. For checkers.</summary>
     public Entry EntryAt(LogIndex index) => _log[index];
 
     /// <summary>When <see cref="Tick"/> wants to be called next.</summary>
-    public Instant NextTimer => _delivered < Deliverable ? _now : Role == RaftRole.Leader ? LeaderTimer : _electionDeadline;
+    public Instant NextTimer =>
+        _delivered < Deliverable ? _now
+        : Role == RaftRole.Leader ? LeaderTimer
+        : _electionDeadline;
 
     /// <summary>Whether the batch under way takes longer to be flushed than an election does.</summary>
     private bool DiskHangs => _persistUnderWay && _now - _persistSince >= _options.ElectionTimeoutMin;
@@ -190,11 +209,15 @@ public sealed partial class RaftMachine
             return;
         }
 
-        // The members behind the lost leader go in turn: two that campaign at once would split the vote, and that costs a whole time-out.
-        // The first one waits a little too, until the others have seen it: who still hears the leader gives no pre-vote.
+        // The members behind the lost leader go in turn: two that campaign at once would split the vote, and that costs
+        // a whole time-out. The first one waits a little too, until the others have seen it: who still hears the leader
+        // gives no pre-vote.
         ForgetLeader();
         (_lost, _turnsUntil) = (peer, now + _options.ElectionTimeoutMin);
-        _electionDeadline = Instant.Min(_electionDeadline, now + (((8 * TurnOf(_options.Self)) + 1) * _options.ClosedLinkStagger / 8));
+        _electionDeadline = Instant.Min(
+            _electionDeadline,
+            now + (((8 * TurnOf(_options.Self)) + 1) * _options.ClosedLinkStagger / 8)
+        );
     }
 
     /// <summary>The batch with this mark is flushed.</summary>
@@ -217,7 +240,9 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>The disk has no room for more, or has room again.</summary>
-    /// <remarks>Without room nothing is taken in that would have to be written, and coordination is handed over where possible.</remarks>
+    /// <remarks>
+    /// Without room nothing is taken in that would have to be written, and coordination is handed over where possible.
+    /// </remarks>
     public void RoomChanged(bool hasRoom, Instant now)
     {
         _hasRoom = hasRoom;
@@ -227,8 +252,12 @@ public sealed partial class RaftMachine
         }
     }
 
-    /// <summary>Ends the turn and gives what has to be done. With <paramref name="diskIdle"/> a batch to write may be among it.</summary>
-    /// <remarks>The driver calls <see cref="Release"/> when it has carried out the effects, before it calls anything else.</remarks>
+    /// <summary>
+    /// Ends the turn and gives what has to be done. With <paramref name="diskIdle"/> a batch to write may be among it.
+    /// </summary>
+    /// <remarks>
+    /// The driver calls <see cref="Release"/> when it has carried out the effects, before it calls anything else.
+    /// </remarks>
     public OrderEffects Collect(bool diskIdle)
     {
         if (Role == RaftRole.Leader)
@@ -262,26 +291,58 @@ public sealed partial class RaftMachine
     {
         switch (message)
         {
-            case VoteRequest request: AnswerVote(from, request); break;
-            case VoteReply reply: CountVote(from, reply); break;
-            case AppendRequest { Entries.Length: > 0 } when !_hasRoom: FollowLeader(from); break;
-            case AppendRequest request: TakeEntries(from, request); break;
-            case AppendAccepted reply: EntriesAccepted(from, reply); break;
-            case AppendRejected reply: EntriesRejected(from, reply); break;
-            case Heartbeat beat: TakeHeartbeat(from, beat); break;
-            case HeartbeatReply reply: HeartbeatAnswered(from, reply); break;
-            case CommitNotice notice: TakeCommit(from, notice); break;
-            case ReadIndexRequest request: TakeReadRequest(from, request); break;
-            case ReadIndexReply reply: TakeReadReply(reply); break;
-            case SnapshotChunk chunk: TakeChunk(from, chunk); break;
-            case SnapshotProgress progress: ChunkAnswered(from, progress); break;
-            case TimeoutNow: TakeOver(from); break;
-            case PreVoteReply: break; // A no of the own term: the campaign ends by its timer.
-            default: throw new OrderInvariantException($"No rule for {message.GetType().Name}.");
+            case VoteRequest request:
+                AnswerVote(from, request);
+                break;
+            case VoteReply reply:
+                CountVote(from, reply);
+                break;
+            case AppendRequest { Entries.Length: > 0 } when !_hasRoom:
+                FollowLeader(from);
+                break;
+            case AppendRequest request:
+                TakeEntries(from, request);
+                break;
+            case AppendAccepted reply:
+                EntriesAccepted(from, reply);
+                break;
+            case AppendRejected reply:
+                EntriesRejected(from, reply);
+                break;
+            case Heartbeat beat:
+                TakeHeartbeat(from, beat);
+                break;
+            case HeartbeatReply reply:
+                HeartbeatAnswered(from, reply);
+                break;
+            case CommitNotice notice:
+                TakeCommit(from, notice);
+                break;
+            case ReadIndexRequest request:
+                TakeReadRequest(from, request);
+                break;
+            case ReadIndexReply reply:
+                TakeReadReply(reply);
+                break;
+            case SnapshotChunk chunk:
+                TakeChunk(from, chunk);
+                break;
+            case SnapshotProgress progress:
+                ChunkAnswered(from, progress);
+                break;
+            case TimeoutNow:
+                TakeOver(from);
+                break;
+            case PreVoteReply:
+                break; // A no of the own term: the campaign ends by its timer.
+            default:
+                throw new OrderInvariantException($"No rule for {message.GetType().Name}.");
         }
     }
 
-    /// <summary>Somebody is behind: tell the new term, so that a leader or candidate of an old one steps down (paper §5.1).</summary>
+    /// <summary>
+    /// Somebody is behind: tell the new term, so that a leader or candidate of an old one steps down (paper §5.1).
+    /// </summary>
     private void AnswerStale(MemberId from, RaftMessage message)
     {
         switch (message)
@@ -293,7 +354,8 @@ public sealed partial class RaftMachine
                 Send(from, new AppendRejected(Term, request.Previous, default, default));
                 break;
             case Heartbeat:
-                // Its round is one of its own term: in the newer one, whose leader may be the same member, it confirms no read.
+                // Its round is one of its own term: in the newer one, whose leader may be the same member, it confirms
+                // no read.
                 Send(from, new HeartbeatReply(Term, Round: 0, default, default));
                 break;
             case SnapshotChunk chunk:
@@ -346,7 +408,8 @@ public sealed partial class RaftMachine
         }
 
         var previous = _log.WrittenUpTo;
-        var previousTerm = _log.TermAt(previous) ?? throw new OrderInvariantException($"No entry {previous} to write behind.");
+        var previousTerm = _log.TermAt(previous)
+            ?? throw new OrderInvariantException($"No entry {previous} to write behind.");
         var entries = _log.TakeUnwritten(_options.MaxPersistBytes);
         _hardFlushing = _hardVersion;
         _persistUnderWay = true;
@@ -358,14 +421,18 @@ public sealed partial class RaftMachine
     {
         if (index > _log.Last)
         {
-            throw new OrderInvariantException($"Index {index} is committed and was acknowledged here, but the log ends at {_log.Last}: this disk has lost it. "
-                + "Keep this member stopped and its directory aside; the others go on without it (docs/GUARANTEES.md).");
+            throw new OrderInvariantException(
+                $"Index {index} is committed and was acknowledged here, but the log ends at {_log.Last}: this disk has lost it. "
+                    + "Keep this member stopped and its directory aside; the others go on without it (docs/GUARANTEES.md)."
+            );
         }
 
         CommitIndex = LogIndex.Max(CommitIndex, index);
     }
 
-    /// <summary>After a restart a whole log may be due: it is delivered in parts, so that heartbeats and votes do not wait.</summary>
+    /// <summary>
+    /// After a restart a whole log may be due: it is delivered in parts, so that heartbeats and votes do not wait.
+    /// </summary>
     private void Deliver()
     {
         var upTo = LogIndex.Min(Deliverable, _delivered + _options.MaxDeliveredEntries);

@@ -15,8 +15,11 @@ public sealed class VoterSet
     {
         _members = [.. members.OrderBy(m => m.Value)];
         _scratch = new long[_members.Length];
-        if (_members.Length == 0 || _members.DistinctBy(m => m.Value).Count() != _members.Length
-            || _members.Any(m => m.Value is < 1 or > MemberId.Max))
+        if (
+            _members.Length == 0
+            || _members.DistinctBy(m => m.Value).Count() != _members.Length
+            || _members.Any(m => m.Value is < 1 or > MemberId.Max)
+        )
         {
             throw new ArgumentException($"Voters must be different numbers from 1 to {MemberId.Max}.", nameof(members));
         }

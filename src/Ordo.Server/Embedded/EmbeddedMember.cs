@@ -10,16 +10,22 @@ using Ordo.State;
 
 namespace Ordo.Server.Embedded;
 
-/// <summary>The program's member: it starts before every other hosted service and stops after them, so that they may take ids.</summary>
+/// <summary>
+/// The program's member: it starts before every other hosted service and stops after them, so that they may take ids.
+/// </summary>
 internal sealed partial class EmbeddedMember(
     IConfiguration configuration,
     IEnumerable<OrdoMemberSetup> setups,
     IHostEnvironment environment,
     IHostApplicationLifetime program,
     OpenMember open,
-    ILoggerFactory loggers) : IHostedLifecycleService, IMember, IAsyncDisposable, IDisposable
+    ILoggerFactory loggers
+) : IHostedLifecycleService, IMember, IAsyncDisposable, IDisposable
 {
-    private static readonly Failure NotStarted = new(FailureKind.NotDone, "The member in this process is not started. Start the host first.");
+    private static readonly Failure NotStarted = new(
+        FailureKind.NotDone,
+        "The member in this process is not started. Start the host first."
+    );
 
     private readonly ILogger<EmbeddedMember> _log = loggers.CreateLogger<EmbeddedMember>();
     private MemberPorts? _ports;
@@ -37,18 +43,28 @@ internal sealed partial class EmbeddedMember(
     public TimeSpan CallTimeout { get; private set; } = new OrdoMemberOptions().Timeout;
 
     public Task<CommandOutcome> SubmitAsync(Command command, TimeSpan deadline) =>
-        _host?.SubmitAsync(command, session: null, deadline) ?? Task.FromResult(new CommandOutcome(default, NotStarted));
+        _host?.SubmitAsync(command, session: null, deadline)
+        ?? Task.FromResult(new CommandOutcome(default, NotStarted));
 
     public Task<ReadOutcome<T>> ReadAsync<T>(Func<OrdoState, T> read, bool local, TimeSpan deadline) =>
         _host?.ReadAsync(read, local, deadline) ?? Task.FromResult(new ReadOutcome<T>(default, NotStarted));
 
-    public Task<ReadOutcome<T>> ReadWhenAsync<T>(string name, Func<OrdoState, T?> read, bool local, TimeSpan deadline, CancellationToken cancellation)
+    public Task<ReadOutcome<T>> ReadWhenAsync<T>(
+        string name,
+        Func<OrdoState, T?> read,
+        bool local,
+        TimeSpan deadline,
+        CancellationToken cancellation
+    )
         where T : class =>
-        _host?.ReadWhenAsync(name, read, local, deadline, cancellation) ?? Task.FromResult(new ReadOutcome<T>(default, NotStarted));
+        _host?.ReadWhenAsync(name, read, local, deadline, cancellation)
+        ?? Task.FromResult(new ReadOutcome<T>(default, NotStarted));
 
     public async Task<ClusterView?> DescribeAsync() => _host is { } host ? await host.ClusterAsync() : null;
 
-    /// <summary>Opens the directory and the ports that are asked for, and waits until the member takes requests.</summary>
+    /// <summary>
+    /// Opens the directory and the ports that are asked for, and waits until the member takes requests.
+    /// </summary>
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
         var options = Read();
@@ -65,7 +81,8 @@ internal sealed partial class EmbeddedMember(
 
         host.Start();
         _ = Exposure.OrderFirstAdminAsync(host, options.FirstAdmin);
-        // It waits for no leader and for no new cluster: programs that start one after the other would wait for each other.
+        // It waits for no leader and for no new cluster: programs that start one after the other would wait for each
+        // other.
         if (host.FormationState == FormationState.Formed)
         {
             await Task.WhenAny(host.Running, host.Ended).WaitAsync(cancellationToken);
@@ -142,10 +159,18 @@ internal sealed partial class EmbeddedMember(
         }
     }
 
-    [LoggerMessage(EventId = 40, Level = LogLevel.Information, Message = "Member {Member} runs in this process, with its data in {Directory}.")]
+    [LoggerMessage(
+        EventId = 40,
+        Level = LogLevel.Information,
+        Message = "Member {Member} runs in this process, with its data in {Directory}."
+    )]
     private partial void LogStarted(int member, string directory);
 
-    [LoggerMessage(EventId = 41, Level = LogLevel.Critical, Message = "Member {Member} cannot go on, and the program stops with it: {Reason}")]
+    [LoggerMessage(
+        EventId = 41,
+        Level = LogLevel.Critical,
+        Message = "Member {Member} cannot go on, and the program stops with it: {Reason}"
+    )]
     private partial void LogEnded(int member, string reason);
 }
 

@@ -10,7 +10,10 @@ namespace Ordo.Server.Embedded;
 /// <summary>What a call wants of the result of its command.</summary>
 internal delegate T ResultReader<out T>(in CommandResult result);
 
-/// <summary>One call of a program on the member in its process: it asks, and asks again, and throws what the client library does.</summary>
+/// <summary>
+/// One call of a program on the member in its process: it asks, and asks again, and throws what the client library
+/// does.
+/// </summary>
 /// <remarks>What is asked again was not done before, or is harmless twice (PROMISES 15).</remarks>
 internal sealed class MemberCalls(IMember member, Func<TimeSpan> timeout, TimeProvider time)
 {
@@ -18,7 +21,9 @@ internal sealed class MemberCalls(IMember member, Func<TimeSpan> timeout, TimePr
     private static readonly TimeSpan FirstWait = TimeSpan.FromMilliseconds(10); // A wait is drawn up to this, doubled each time.
     private static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(1); // What is less is no wait at all to a timer.
 
-    /// <summary>A member that is busy is free again long before; one that looks for a leader takes requests and lets them wait.</summary>
+    /// <summary>
+    /// A member that is busy is free again long before; one that looks for a leader takes requests and lets them wait.
+    /// </summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(320);
 
     private volatile bool _closed;
@@ -50,12 +55,22 @@ internal sealed class MemberCalls(IMember member, Func<TimeSpan> timeout, TimePr
                 return read(ToldTo(call, outcome.Result));
             }
 
-            call = await WaitToRepeatAsync(call, failure, repeatable: command is NextCommand { Key: not null } or IssueCommand { Key: not null } or PublishCommand { Key: not null }, cancellation);
+            call = await WaitToRepeatAsync(
+                call,
+                failure,
+                repeatable: command
+                    is NextCommand { Key: not null }
+                        or IssueCommand { Key: not null }
+                        or PublishCommand { Key: not null },
+                cancellation
+            );
         }
     }
 
     /// <summary>Creates, changes or removes something; that there is none to remove is no exception.</summary>
-    /// <param name="repeatable">Whether twice is the same as once, so that it is asked again also when its outcome is unknown.</param>
+    /// <param name="repeatable">
+    /// Whether twice is the same as once, so that it is asked again also when its outcome is unknown.
+    /// </param>
     public async Task<CommandResult> ChangeAsync(Command command, bool repeatable, CancellationToken cancellation)
     {
         var call = Start(cancellation);
@@ -64,7 +79,10 @@ internal sealed class MemberCalls(IMember member, Func<TimeSpan> timeout, TimePr
             var outcome = await member.SubmitAsync(command, Left(call)).WaitAsync(cancellation);
             if (outcome.Failure is not { } failure)
             {
-                if (command is not (RemoveSequenceCommand or RemoveTopicCommand) || outcome.Result.Status != CommandStatus.NotFound)
+                if (
+                    command is not (RemoveSequenceCommand or RemoveTopicCommand)
+                    || outcome.Result.Status != CommandStatus.NotFound
+                )
                 {
                     ThrowUnlessDone(outcome.Result, command);
                 }
@@ -92,12 +110,26 @@ internal sealed class MemberCalls(IMember member, Func<TimeSpan> timeout, TimePr
                 return outcome.Value!;
             }
 
-            call = await WaitToRepeatAsync(call, failure with { Kind = FailureKind.NotDone }, repeatable: true, cancellation);
+            call = await WaitToRepeatAsync(
+                call,
+                failure with
+                {
+                    Kind = FailureKind.NotDone,
+                },
+                repeatable: true,
+                cancellation
+            );
         }
     }
 
-    /// <summary>The messages of a topic page by page. No outage ends the reading once it has begun, only the end of the member.</summary>
-    public async IAsyncEnumerable<TopicPage> ReadTopicAsync(string topic, State.TopicPlace from, [EnumeratorCancellation] CancellationToken cancellation)
+    /// <summary>
+    /// The messages of a topic page by page. No outage ends the reading once it has begun, only the end of the member.
+    /// </summary>
+    public async IAsyncEnumerable<TopicPage> ReadTopicAsync(
+        string topic,
+        State.TopicPlace from,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
     {
         await ReadAsync(static state => state.Position, ReadLevel.Linearizable, cancellation); // That nobody answers at the beginning is told.
         var reader = new TopicReader(member, topic, from, timeout());
@@ -120,7 +152,9 @@ internal sealed class MemberCalls(IMember member, Func<TimeSpan> timeout, TimePr
         }
     }
 
-    /// <summary>A call under way; in doubt, something of it may have been done, and from then on it never ends as not done.</summary>
+    /// <summary>
+    /// A call under way; in doubt, something of it may have been done, and from then on it never ends as not done.
+    /// </summary>
     private readonly record struct Call(long Began, TimeSpan Timeout, int Repeats, bool InDoubt);
 
     private Call Start(CancellationToken cancellation)
@@ -133,7 +167,12 @@ internal sealed class MemberCalls(IMember member, Func<TimeSpan> timeout, TimePr
     private TimeSpan Left(Call call) => call.Timeout - time.GetElapsedTime(call.Began);
 
     /// <summary>Waits before the call is repeated, or ends it when that is of no use or not allowed.</summary>
-    private async Task<Call> WaitToRepeatAsync(Call call, Failure failure, bool repeatable, CancellationToken cancellation)
+    private async Task<Call> WaitToRepeatAsync(
+        Call call,
+        Failure failure,
+        bool repeatable,
+        CancellationToken cancellation
+    )
     {
         call = call with { Repeats = call.Repeats + 1, InDoubt = call.InDoubt || failure.Kind == FailureKind.Unknown };
         var mostTicks = Math.Min(LongestWait.Ticks, FirstWait.Ticks << Math.Min(call.Repeats - 1, MaxDoublings));
@@ -155,9 +194,10 @@ internal sealed class MemberCalls(IMember member, Func<TimeSpan> timeout, TimePr
         }
     }
 
-    private static OrdoException Failed(Call call, Failure failure) => call.InDoubt || failure.Kind == FailureKind.Unknown
-        ? new OrdoUnknownException(failure.Reason)
-        : new OrdoNotDoneException(failure.Reason);
+    private static OrdoException Failed(Call call, Failure failure) =>
+        call.InDoubt || failure.Kind == FailureKind.Unknown
+            ? new OrdoUnknownException(failure.Reason)
+            : new OrdoNotDoneException(failure.Reason);
 
     /// <summary>What becomes of a command that nobody waits for any more.</summary>
     private static async Task<IdRange> OutcomeOf(Task<CommandOutcome> asked, Command command, Call call)
@@ -178,35 +218,49 @@ internal sealed class MemberCalls(IMember member, Func<TimeSpan> timeout, TimePr
     {
         // Nobody need look at the outcome: a failure of it does not count as overlooked.
         _ = outcome.ContinueWith(
-            static done => done.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+            static done => done.Exception,
+            CancellationToken.None,
+            TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default
+        );
         return new OrdoCanceledException(outcome, cancellation);
     }
 
-    /// <summary>Where an attempt before may have been the one that the key got its ids for, they count as this call's own.</summary>
-    private static CommandResult ToldTo(Call call, in CommandResult result) => call.InDoubt ? result with { KeyRepeated = false } : result;
+    /// <summary>
+    /// Where an attempt before may have been the one that the key got its ids for, they count as this call's own.
+    /// </summary>
+    private static CommandResult ToldTo(Call call, in CommandResult result) =>
+        call.InDoubt ? result with { KeyRepeated = false } : result;
 
     private static void ThrowUnlessDone(in CommandResult result, Command command)
     {
         if (result.Status != CommandStatus.Ok)
         {
-            throw new OrdoRefusedException(RefusalOf(result.Status, command), CommandProblem.Of(result, command).Detail);
+            throw new OrdoRefusedException(
+                RefusalOf(result.Status, command),
+                CommandProblem.Of(result, command).Detail
+            );
         }
     }
 
-    private static OrdoRefusal RefusalOf(CommandStatus status, Command command) => status switch
-    {
-        CommandStatus.NotFound => command is TopicCommand ? OrdoRefusal.UnknownTopic : OrdoRefusal.UnknownSequence,
-        CommandStatus.Removed => OrdoRefusal.Removed,
-        CommandStatus.Restored => OrdoRefusal.Restored,
-        CommandStatus.Differs => OrdoRefusal.Differs,
-        CommandStatus.Exhausted => OrdoRefusal.Exhausted,
-        CommandStatus.KeyReused => OrdoRefusal.KeyReused,
-        CommandStatus.NumberVoid => OrdoRefusal.Void,
-        CommandStatus.PeriodClosed => OrdoRefusal.PeriodClosed,
-        CommandStatus.NoNumber => OrdoRefusal.NoNumber,
-        CommandStatus.KeysFull or CommandStatus.SequencesFull or CommandStatus.TopicsFull or CommandStatus.RegistersFull => OrdoRefusal.Full,
-        CommandStatus.NoMessage => OrdoRefusal.NoMessage,
-        CommandStatus.CheckpointOld => OrdoRefusal.CheckpointOld,
-        _ => OrdoRefusal.Invalid,
-    };
+    private static OrdoRefusal RefusalOf(CommandStatus status, Command command) =>
+        status switch
+        {
+            CommandStatus.NotFound => command is TopicCommand ? OrdoRefusal.UnknownTopic : OrdoRefusal.UnknownSequence,
+            CommandStatus.Removed => OrdoRefusal.Removed,
+            CommandStatus.Restored => OrdoRefusal.Restored,
+            CommandStatus.Differs => OrdoRefusal.Differs,
+            CommandStatus.Exhausted => OrdoRefusal.Exhausted,
+            CommandStatus.KeyReused => OrdoRefusal.KeyReused,
+            CommandStatus.NumberVoid => OrdoRefusal.Void,
+            CommandStatus.PeriodClosed => OrdoRefusal.PeriodClosed,
+            CommandStatus.NoNumber => OrdoRefusal.NoNumber,
+            CommandStatus.KeysFull
+            or CommandStatus.SequencesFull
+            or CommandStatus.TopicsFull
+            or CommandStatus.RegistersFull => OrdoRefusal.Full,
+            CommandStatus.NoMessage => OrdoRefusal.NoMessage,
+            CommandStatus.CheckpointOld => OrdoRefusal.CheckpointOld,
+            _ => OrdoRefusal.Invalid,
+        };
 }

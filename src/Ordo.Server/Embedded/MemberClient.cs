@@ -4,7 +4,9 @@ using Ordo.Node.Hosting;
 
 namespace Ordo.Server.Embedded;
 
-/// <summary><see cref="IOrdoClient"/> over a member in the same process, without a socket: all is told as over the network.</summary>
+/// <summary>
+/// <see cref="IOrdoClient"/> over a member in the same process, without a socket: all is told as over the network.
+/// </summary>
 internal sealed class MemberClient(IMember member, Func<TimeSpan> timeout, TimeProvider time) : IOrdoClient, IDisposable
 {
     private readonly MemberCalls _calls = new(member, timeout, time);
@@ -17,14 +19,20 @@ internal sealed class MemberClient(IMember member, Func<TimeSpan> timeout, TimeP
     }
 
     public async IAsyncEnumerable<SequenceInfo> ListSequencesAsync(
-        ReadLevel read = ReadLevel.Linearizable, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        ReadLevel read = ReadLevel.Linearizable,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         _calls.ThrowIfClosed();
         var after = "";
         while (true)
         {
             var from = after;
-            var page = await _calls.ReadAsync(state => state.Sequences.List(from, Limits.ListPage), read, cancellationToken);
+            var page = await _calls.ReadAsync(
+                state => state.Sequences.List(from, Limits.ListPage),
+                read,
+                cancellationToken
+            );
             foreach (var sequence in page)
             {
                 yield return Shown.Of(sequence);
@@ -46,7 +54,9 @@ internal sealed class MemberClient(IMember member, Func<TimeSpan> timeout, TimeP
     }
 
     public async IAsyncEnumerable<TopicInfo> ListTopicsAsync(
-        ReadLevel read = ReadLevel.Linearizable, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        ReadLevel read = ReadLevel.Linearizable,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         _calls.ThrowIfClosed();
         IReadOnlyList<State.TopicView> page = [];
@@ -58,8 +68,7 @@ internal sealed class MemberClient(IMember member, Func<TimeSpan> timeout, TimeP
             {
                 yield return Shown.Of(topic);
             }
-        }
-        while (page.Count == Limits.ListPage);
+        } while (page.Count == Limits.ListPage);
     }
 
     public async Task<ClusterInfo> DescribeClusterAsync(CancellationToken cancellationToken = default)

@@ -5,7 +5,10 @@ namespace Ordo.Server.Embedded;
 /// <summary>Whether the member of this program serves, asked as <c>/health/ready</c> asks it.</summary>
 internal sealed class MemberHealthCheck(EmbeddedMember member) : IHealthCheck
 {
-    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+    public async Task<HealthCheckResult> CheckHealthAsync(
+        HealthCheckContext context,
+        CancellationToken cancellationToken = default
+    )
     {
         var reason = member.Host is { } host
             ? await Readiness.ReasonNotReadyAsync(host).WaitAsync(cancellationToken)

@@ -12,29 +12,58 @@ internal sealed class MemberTopic(MemberCalls calls, string name, bool mustExist
 {
     public string Name => name;
 
-    public ValueTask<long> PublishAsync(ReadOnlyMemory<byte> data, string type = "", string? key = null, CancellationToken cancellationToken = default)
+    public ValueTask<long> PublishAsync(
+        ReadOnlyMemory<byte> data,
+        string type = "",
+        string? key = null,
+        CancellationToken cancellationToken = default
+    )
     {
         Limits.CheckMessage(data, type);
-        return calls.NextAsync(CommandFor([Taken(data, type)], key), static (in result) => result.First, cancellationToken);
+        return calls.NextAsync(
+            CommandFor([Taken(data, type)], key),
+            static (in result) => result.First,
+            cancellationToken
+        );
     }
 
-    public ValueTask<IdRange> PublishAsync(IReadOnlyList<NewMessage> messages, string? key = null, CancellationToken cancellationToken = default)
+    public ValueTask<IdRange> PublishAsync(
+        IReadOnlyList<NewMessage> messages,
+        string? key = null,
+        CancellationToken cancellationToken = default
+    )
     {
         Limits.CheckMessages(messages);
-        return calls.NextAsync(CommandFor([.. messages.Select(static message => Taken(message.Data, message.Type))], key), static (in result) => Shown.Ids(result), cancellationToken);
+        return calls.NextAsync(
+            CommandFor([.. messages.Select(static message => Taken(message.Data, message.Type))], key),
+            static (in result) => Shown.Ids(result),
+            cancellationToken
+        );
     }
 
-    public async IAsyncEnumerable<TopicMessage> ReadAsync(TopicPlace from = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async IAsyncEnumerable<TopicMessage> ReadAsync(
+        TopicPlace from = default,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
     {
         Limits.CheckOffset(from.Next, least: 0);
-        await foreach (var page in calls.ReadTopicAsync(name, new State.TopicPlace(from.Topic, from.Next), cancellationToken))
+        await foreach (
+            var page in calls.ReadTopicAsync(name, new State.TopicPlace(from.Topic, from.Next), cancellationToken)
+        )
         {
             Shown.ThrowUnlessMessages(page, name);
             foreach (var message in page.Messages)
             {
                 yield return new TopicMessage(
-                    message.Offset, message.Data, message.Type, DateTimeOffset.FromUnixTimeMilliseconds(message.TimeMs), page.Topic)
-                { Skipped = message.Skipped };
+                    message.Offset,
+                    message.Data,
+                    message.Type,
+                    DateTimeOffset.FromUnixTimeMilliseconds(message.TimeMs),
+                    page.Topic
+                )
+                {
+                    Skipped = message.Skipped,
+                };
             }
         }
     }
@@ -42,28 +71,54 @@ internal sealed class MemberTopic(MemberCalls calls, string name, bool mustExist
     public Task<TopicInfo> CreateAsync(TopicLimits? limits = null, CancellationToken cancellationToken = default) =>
         SetAsync(limits ?? new TopicLimits(), change: false, cancellationToken);
 
-    public Task<TopicInfo> SetLimitsAsync(TopicLimits limits, CancellationToken cancellationToken = default) => SetAsync(limits, change: true, cancellationToken);
+    public Task<TopicInfo> SetLimitsAsync(TopicLimits limits, CancellationToken cancellationToken = default) =>
+        SetAsync(limits, change: true, cancellationToken);
 
-    public Task<TopicInfo?> GetAsync(ReadLevel read = ReadLevel.Linearizable, CancellationToken cancellationToken = default) =>
-        calls.ReadAsync(state => state.Topics.Find(name) is { } found ? Shown.Of(found) : null, read, cancellationToken);
+    public Task<TopicInfo?> GetAsync(
+        ReadLevel read = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    ) =>
+        calls.ReadAsync(
+            state => state.Topics.Find(name) is { } found ? Shown.Of(found) : null,
+            read,
+            cancellationToken
+        );
 
     public async Task<bool> RemoveAsync(CancellationToken cancellationToken = default) =>
-        (await calls.ChangeAsync(new RemoveTopicCommand(name), repeatable: false, cancellationToken)).Status != CommandStatus.NotFound;
+        (await calls.ChangeAsync(new RemoveTopicCommand(name), repeatable: false, cancellationToken)).Status
+        != CommandStatus.NotFound;
 
-    public Task MoveReaderAsync(string reader, TopicPlace next, bool back = false, CancellationToken cancellationToken = default)
+    public Task MoveReaderAsync(
+        string reader,
+        TopicPlace next,
+        bool back = false,
+        CancellationToken cancellationToken = default
+    )
     {
         Limits.CheckName(reader, "reader");
         Limits.CheckOffset(next.Next, least: 0);
-        return calls.ChangeAsync(new MoveReaderCommand(name, reader, next.Next, back, next.Topic), repeatable: true, cancellationToken);
+        return calls.ChangeAsync(
+            new MoveReaderCommand(name, reader, next.Next, back, next.Topic),
+            repeatable: true,
+            cancellationToken
+        );
     }
 
     public Task SkipAsync(TopicPlace message, CancellationToken cancellationToken = default)
     {
         Limits.CheckOffset(message.Next, least: 1);
-        return calls.ChangeAsync(new SkipMessageCommand(name, message.Next, message.Topic), repeatable: true, cancellationToken);
+        return calls.ChangeAsync(
+            new SkipMessageCommand(name, message.Next, message.Topic),
+            repeatable: true,
+            cancellationToken
+        );
     }
 
-    public async Task CheckpointAsync(long offset, ReadOnlyMemory<byte> state, CancellationToken cancellationToken = default)
+    public async Task CheckpointAsync(
+        long offset,
+        ReadOnlyMemory<byte> state,
+        CancellationToken cancellationToken = default
+    )
     {
         Limits.CheckOffset(offset, least: 1);
         Limits.CheckState(state);
@@ -72,14 +127,23 @@ internal sealed class MemberTopic(MemberCalls calls, string name, bool mustExist
         for (var at = 0; at < state.Length || part == 0; at += Limits.PartBytes)
         {
             var bytes = state[at..Math.Min(state.Length, at + Limits.PartBytes)];
-            await calls.ChangeAsync(new CheckpointPartCommand(name, upload, part++, bytes), repeatable: false, cancellationToken);
+            await calls.ChangeAsync(
+                new CheckpointPartCommand(name, upload, part++, bytes),
+                repeatable: false,
+                cancellationToken
+            );
         }
 
-        await calls.ChangeAsync(new SealCheckpointCommand(name, upload, part, offset), repeatable: false, cancellationToken);
+        await calls.ChangeAsync(
+            new SealCheckpointCommand(name, upload, part, offset),
+            repeatable: false,
+            cancellationToken
+        );
     }
 
     public async Task<TopicCheckpoint?> GetCheckpointAsync(CancellationToken cancellationToken = default) =>
-        await calls.ReadAsync(state => state.Topics.FindCheckpoint(name), ReadLevel.Linearizable, cancellationToken) is { } found
+        await calls.ReadAsync(state => state.Topics.FindCheckpoint(name), ReadLevel.Linearizable, cancellationToken)
+            is { } found
             ? new TopicCheckpoint(found.Offset, Shown.Whole(found.Parts), found.Topic)
             : null;
 
@@ -93,8 +157,14 @@ internal sealed class MemberTopic(MemberCalls calls, string name, bool mustExist
 
     private async Task<TopicInfo> SetAsync(TopicLimits limits, bool change, CancellationToken cancellation)
     {
-        var asked = new State.TopicLimits(limits.MaxMessages ?? 0, limits.MaxBytes ?? 0, (long)(limits.MaxAge?.TotalMilliseconds ?? 0), limits.OnlyCovered);
+        var asked = new State.TopicLimits(
+            limits.MaxMessages ?? 0,
+            limits.MaxBytes ?? 0,
+            (long)(limits.MaxAge?.TotalMilliseconds ?? 0),
+            limits.OnlyCovered
+        );
         await calls.ChangeAsync(new SetTopicCommand(name, asked, change), repeatable: true, cancellation);
-        return await GetAsync(ReadLevel.Local, cancellation) ?? throw new OrdoRefusedException(OrdoRefusal.UnknownTopic, $"The topic '{name}' was removed at once.");
+        return await GetAsync(ReadLevel.Local, cancellation)
+            ?? throw new OrdoRefusedException(OrdoRefusal.UnknownTopic, $"The topic '{name}' was removed at once.");
     }
 }

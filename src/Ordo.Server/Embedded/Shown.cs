@@ -8,26 +8,54 @@ namespace Ordo.Server.Embedded;
 internal static class Shown
 {
     public static SequenceInfo Of(in SequenceView sequence) =>
-        new(sequence.Name, sequence.Start, sequence.Step, sequence.Last, TimeSpan.FromMilliseconds(sequence.KeyRetentionMs));
+        new(
+            sequence.Name,
+            sequence.Start,
+            sequence.Step,
+            sequence.Last,
+            TimeSpan.FromMilliseconds(sequence.KeyRetentionMs)
+        );
 
     public static SequenceInfo Of(string name, in CommandResult result) =>
         new(name, result.Start, result.Step, result.Last, TimeSpan.FromMilliseconds(result.KeyRetentionMs));
 
-    public static IdRange Ids(in CommandResult result) => new(result.First, result.Last, result.Step)
-    {
-        Repeated = result.KeyRepeated,
-        KeyExpires = result.KeyExpiresMs == 0 ? null : Instant(result.KeyExpiresMs),
-        Date = result.Form?.Date,
-        Texts = result.Form is { } form ? [.. form.TextsOf(result.First, result.Last)] : [],
-    };
+    public static IdRange Ids(in CommandResult result) =>
+        new(result.First, result.Last, result.Step)
+        {
+            Repeated = result.KeyRepeated,
+            KeyExpires = result.KeyExpiresMs == 0 ? null : Instant(result.KeyExpiresMs),
+            Date = result.Form?.Date,
+            Texts = result.Form is { } form ? [.. form.TextsOf(result.First, result.Last)] : [],
+        };
 
-    public static IdRange Ids(in KeyInfo key) => Ids(new CommandResult { First = key.First, Last = key.Last, Step = key.Step, KeyRepeated = true, KeyExpiresMs = key.ExpiresMs, Form = key.Form });
+    public static IdRange Ids(in KeyInfo key) =>
+        Ids(
+            new CommandResult
+            {
+                First = key.First,
+                Last = key.Last,
+                Step = key.Step,
+                KeyRepeated = true,
+                KeyExpiresMs = key.ExpiresMs,
+                Form = key.Form,
+            }
+        );
 
     /// <summary>A key that would expire after the year 9999 says the end of it.</summary>
-    private static DateTimeOffset Instant(long unixMs) => DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(unixMs, CommandCodec.MaxTimeMs));
+    private static DateTimeOffset Instant(long unixMs) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(unixMs, CommandCodec.MaxTimeMs));
 
-    public static TopicInfo Of(TopicView topic) => new(
-        topic.Name, topic.Id, topic.First, topic.Last, topic.Bytes, Of(topic.Limits), topic.Checkpoint, topic.Readers);
+    public static TopicInfo Of(TopicView topic) =>
+        new(
+            topic.Name,
+            topic.Id,
+            topic.First,
+            topic.Last,
+            topic.Bytes,
+            Of(topic.Limits),
+            topic.Checkpoint,
+            topic.Readers
+        );
 
     /// <summary>Throws what a reader is told who cannot go on.</summary>
     public static void ThrowUnlessMessages(TopicPage page, string topic)
@@ -39,7 +67,11 @@ internal static class Shown
 
         if (page.Kind == TopicPageKind.HistoryGone)
         {
-            throw new OrdoHistoryGoneException(page.Checkpoint, new Client.TopicPlace(page.Next.Next, page.Topic), CommandProblem.HistoryGone(page, topic).Detail);
+            throw new OrdoHistoryGoneException(
+                page.Checkpoint,
+                new Client.TopicPlace(page.Next.Next, page.Topic),
+                CommandProblem.HistoryGone(page, topic).Detail
+            );
         }
     }
 
@@ -56,9 +88,11 @@ internal static class Shown
         return bytes;
     }
 
-    private static Client.TopicLimits Of(State.TopicLimits limits) => new(
-        limits.MaxMessages == 0 ? null : limits.MaxMessages,
-        limits.MaxBytes == 0 ? null : limits.MaxBytes,
-        limits.MaxAgeMs == 0 ? null : TimeSpan.FromMilliseconds(limits.MaxAgeMs),
-        limits.OnlyCovered);
+    private static Client.TopicLimits Of(State.TopicLimits limits) =>
+        new(
+            limits.MaxMessages == 0 ? null : limits.MaxMessages,
+            limits.MaxBytes == 0 ? null : limits.MaxBytes,
+            limits.MaxAgeMs == 0 ? null : TimeSpan.FromMilliseconds(limits.MaxAgeMs),
+            limits.OnlyCovered
+        );
 }

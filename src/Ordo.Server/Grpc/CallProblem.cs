@@ -6,7 +6,9 @@ using Ordo.State;
 
 namespace Ordo.Server.Grpc;
 
-/// <summary>Why a call got no result, as gRPC says it: the status, and a word for programs; both are those of the HTTP face.</summary>
+/// <summary>
+/// Why a call got no result, as gRPC says it: the status, and a word for programs; both are those of the HTTP face.
+/// </summary>
 internal readonly record struct CallProblem(Status Status, string Reason)
 {
     private const string ReasonTrailer = "ordo-reason";
@@ -18,18 +20,31 @@ internal readonly record struct CallProblem(Status Status, string Reason)
     }
 
     /// <summary>Not done is UNAVAILABLE, unknown is DEADLINE_EXCEEDED (PROMISES 15).</summary>
-    public static CallProblem Of(in Failure failure) => failure.Kind switch
-    {
-        FailureKind.NotDone => new CallProblem(new Status(StatusCode.Unavailable, failure.Reason), "not-done"),
-        FailureKind.Refused => new CallProblem(new Status(StatusCode.FailedPrecondition, failure.Reason), "refused"),
-        _ => new CallProblem(new Status(StatusCode.DeadlineExceeded, failure.Reason), "unknown"),
-    };
+    public static CallProblem Of(in Failure failure) =>
+        failure.Kind switch
+        {
+            FailureKind.NotDone => new CallProblem(new Status(StatusCode.Unavailable, failure.Reason), "not-done"),
+            FailureKind.Refused => new CallProblem(
+                new Status(StatusCode.FailedPrecondition, failure.Reason),
+                "refused"
+            ),
+            _ => new CallProblem(new Status(StatusCode.DeadlineExceeded, failure.Reason), "unknown"),
+        };
 
     /// <summary>Why somebody may not do something.</summary>
-    public static CallProblem Of(in Problem problem) => new(
-        new Status(problem.Status == StatusCodes.Status401Unauthorized ? StatusCode.Unauthenticated : StatusCode.PermissionDenied, problem.Detail), problem.Code);
+    public static CallProblem Of(in Problem problem) =>
+        new(
+            new Status(
+                problem.Status == StatusCodes.Status401Unauthorized
+                    ? StatusCode.Unauthenticated
+                    : StatusCode.PermissionDenied,
+                problem.Detail
+            ),
+            problem.Code
+        );
 
-    public static CallProblem Stopping => Of(new Failure(FailureKind.NotDone, "This member is stopping. Send the request to another member."));
+    public static CallProblem Stopping =>
+        Of(new Failure(FailureKind.NotDone, "This member is stopping. Send the request to another member."));
 
     /// <summary>Why a topic cannot be read on from a place.</summary>
     public static CallProblem Of(TopicPage page, string topic)
@@ -42,13 +57,19 @@ internal readonly record struct CallProblem(Status Status, string Reason)
         var problem = CommandProblem.HistoryGone(page, topic);
         return new CallProblem(new Status(StatusCode.OutOfRange, problem.Detail), problem.Code)
         {
-            More = new Metadata { { "ordo-checkpoint", $"{page.Checkpoint}" }, { "ordo-next", $"{page.Next.Next}" }, { "ordo-topic", $"{page.Topic}" } },
+            More = new Metadata
+            {
+                { "ordo-checkpoint", $"{page.Checkpoint}" },
+                { "ordo-next", $"{page.Next.Next}" },
+                { "ordo-topic", $"{page.Topic}" },
+            },
         };
     }
 
     public static CallProblem Invalid(string detail) => new(new Status(StatusCode.InvalidArgument, detail), "invalid");
 
-    public static CallProblem NotFound(string reason, string detail) => new(new Status(StatusCode.NotFound, detail), reason);
+    public static CallProblem NotFound(string reason, string detail) =>
+        new(new Status(StatusCode.NotFound, detail), reason);
 
     /// <summary>What else programs are told.</summary>
     private Metadata? More { get; init; }
@@ -60,12 +81,13 @@ internal readonly record struct CallProblem(Status Status, string Reason)
         return new RpcException(Status, trailers);
     }
 
-    private static StatusCode CodeOf(CommandStatus status, int httpStatus) => (status, httpStatus) switch
-    {
-        (CommandStatus.Differs, _) => StatusCode.AlreadyExists,
-        (CommandStatus.Exhausted, _) => StatusCode.OutOfRange,
-        (_, StatusCodes.Status404NotFound) => StatusCode.NotFound,
-        (_, StatusCodes.Status503ServiceUnavailable) => StatusCode.ResourceExhausted,
-        _ => StatusCode.FailedPrecondition,
-    };
+    private static StatusCode CodeOf(CommandStatus status, int httpStatus) =>
+        (status, httpStatus) switch
+        {
+            (CommandStatus.Differs, _) => StatusCode.AlreadyExists,
+            (CommandStatus.Exhausted, _) => StatusCode.OutOfRange,
+            (_, StatusCodes.Status404NotFound) => StatusCode.NotFound,
+            (_, StatusCodes.Status503ServiceUnavailable) => StatusCode.ResourceExhausted,
+            _ => StatusCode.FailedPrecondition,
+        };
 }

@@ -11,7 +11,10 @@ namespace Ordo.Server.Grpc;
 /// <summary><c>ordo.v1.Cluster</c>: the members as this one sees them.</summary>
 internal sealed class ClusterFace(MemberHost host, int self, TimeSpan deadline) : Cluster.ClusterBase
 {
-    public override async Task<TransferLeaderReply> TransferLeader(TransferLeaderRequest request, ServerCallContext context)
+    public override async Task<TransferLeaderReply> TransferLeader(
+        TransferLeaderRequest request,
+        ServerCallContext context
+    )
     {
         MemberRequests.Permit(Right.Admin, "", context);
         int? to = request.To == 0 ? null : (int)request.To;
@@ -21,24 +24,41 @@ internal sealed class ClusterFace(MemberHost host, int self, TimeSpan deadline) 
         }
 
         var leader = await host.TransferLeaderAsync(to);
-        return TransferRoute.ProblemOf(to, self, leader) is not { } problem ? new TransferLeaderReply { Leader = (uint)leader! }
-            : throw new CallProblem(new Status(leader is null ? StatusCode.Unavailable : StatusCode.Aborted, problem.Detail), problem.Code).AsException();
+        return TransferRoute.ProblemOf(to, self, leader) is not { } problem
+            ? new TransferLeaderReply { Leader = (uint)leader! }
+            : throw new CallProblem(
+                new Status(leader is null ? StatusCode.Unavailable : StatusCode.Aborted, problem.Detail),
+                problem.Code
+            ).AsException();
     }
 
-    public override async Task<ChangeMembersReply> ChangeMembers(ChangeMembersRequest request, ServerCallContext context)
+    public override async Task<ChangeMembersReply> ChangeMembers(
+        ChangeMembersRequest request,
+        ServerCallContext context
+    )
     {
         MemberRequests.Permit(Right.Admin, "", context);
         var asked = request.ChangeCase switch
         {
-            ChangeMembersRequest.ChangeOneofCase.Add => new MembersRoute.Asked(request.Add, IsLearner: false, Change: null),
-            ChangeMembersRequest.ChangeOneofCase.AddLearner => new MembersRoute.Asked(request.AddLearner, IsLearner: true, Change: null),
+            ChangeMembersRequest.ChangeOneofCase.Add => new MembersRoute.Asked(
+                request.Add,
+                IsLearner: false,
+                Change: null
+            ),
+            ChangeMembersRequest.ChangeOneofCase.AddLearner => new MembersRoute.Asked(
+                request.AddLearner,
+                IsLearner: true,
+                Change: null
+            ),
             ChangeMembersRequest.ChangeOneofCase.Promote => Of(new MemberChange.Promote((int)request.Promote)),
             ChangeMembersRequest.ChangeOneofCase.Remove => Of(new MemberChange.Remove((int)request.Remove)),
             ChangeMembersRequest.ChangeOneofCase.Replace => Of(new MemberChange.Replace((int)request.Replace)),
             _ => throw CallProblem.Invalid("The request names no change.").AsException(),
         };
         var (member, failure) = await asked.CarryOutAsync(host, deadline);
-        return failure is { } failed ? throw CallProblem.Of(failed).AsException() : new ChangeMembersReply { Member = (uint)member };
+        return failure is { } failed
+            ? throw CallProblem.Of(failed).AsException()
+            : new ChangeMembersReply { Member = (uint)member };
 
         static MembersRoute.Asked Of(MemberChange change) => new(Add: null, IsLearner: false, change);
     }

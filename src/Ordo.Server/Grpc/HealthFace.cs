@@ -6,19 +6,34 @@ using static Grpc.Health.V1.HealthCheckResponse.Types;
 
 namespace Ordo.Server.Grpc;
 
-/// <summary><c>grpc.health.v1.Health</c>: what <c>/health/ready</c> says, looked up only when somebody asks or watches.</summary>
+/// <summary>
+/// <c>grpc.health.v1.Health</c>: what <c>/health/ready</c> says, looked up only when somebody asks or watches.
+/// </summary>
 internal sealed class HealthFace(MemberHost host, CancellationToken stopping) : Health.HealthBase
 {
-    private static readonly string[] Served = ["", Sequences.Descriptor.FullName, Topics.Descriptor.FullName, Cluster.Descriptor.FullName];
+    private static readonly string[] Served =
+    [
+        "",
+        Sequences.Descriptor.FullName,
+        Topics.Descriptor.FullName,
+        Cluster.Descriptor.FullName,
+    ];
 
-    public override async Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) => await StatusOfAsync(request.Service) switch
-    {
-        ServingStatus.ServiceUnknown => throw new RpcException(new Status(StatusCode.NotFound, $"There is no service '{request.Service}' here.")),
-        var status => new HealthCheckResponse { Status = status },
-    };
+    public override async Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) =>
+        await StatusOfAsync(request.Service) switch
+        {
+            ServingStatus.ServiceUnknown => throw new RpcException(
+                new Status(StatusCode.NotFound, $"There is no service '{request.Service}' here.")
+            ),
+            var status => new HealthCheckResponse { Status = status },
+        };
 
     /// <summary>Tells each change, and ends with the member.</summary>
-    public override async Task Watch(HealthCheckRequest request, IServerStreamWriter<HealthCheckResponse> responseStream, ServerCallContext context)
+    public override async Task Watch(
+        HealthCheckRequest request,
+        IServerStreamWriter<HealthCheckResponse> responseStream,
+        ServerCallContext context
+    )
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
         var told = ServingStatus.Unknown;
@@ -27,14 +42,18 @@ internal sealed class HealthFace(MemberHost host, CancellationToken stopping) : 
             var status = await StatusOfAsync(request.Service);
             if (status != told)
             {
-                await responseStream.WriteAsync(new HealthCheckResponse { Status = told = status }, context.CancellationToken);
+                await responseStream.WriteAsync(
+                    new HealthCheckResponse { Status = told = status },
+                    context.CancellationToken
+                );
             }
 
             await Task.Delay(host.ElectionTimeout, end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private async Task<ServingStatus> StatusOfAsync(string service) => !Served.Contains(service) ? ServingStatus.ServiceUnknown
+    private async Task<ServingStatus> StatusOfAsync(string service) =>
+        !Served.Contains(service) ? ServingStatus.ServiceUnknown
         : await Readiness.ReasonNotReadyAsync(host) is null ? ServingStatus.Serving
         : ServingStatus.NotServing;
 }

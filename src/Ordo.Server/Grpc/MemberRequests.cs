@@ -7,7 +7,9 @@ using Ordo.State;
 
 namespace Ordo.Server.Grpc;
 
-/// <summary>What every service does with the member: submit and read for a call, and say why there is no result.</summary>
+/// <summary>
+/// What every service does with the member: submit and read for a call, and say why there is no result.
+/// </summary>
 internal sealed class MemberRequests(MemberHost host, TimeSpan deadline)
 {
     public const int MaxPage = 1000; // Also when nothing is said.
@@ -32,18 +34,28 @@ internal sealed class MemberRequests(MemberHost host, TimeSpan deadline)
 
     public async Task<CommandResult> SubmitAsync(Command command, SessionRequest? session, ServerCallContext context)
     {
-        var request = session is null ? (SessionPlace?)null : new SessionPlace(session.SessionId, session.Number, session.LowestAwaited);
+        var request = session is null
+            ? (SessionPlace?)null
+            : new SessionPlace(session.SessionId, session.Number, session.LowestAwaited);
         var (right, name) = Needs.Of(command);
         Permit(right, name, context);
         Check(command.Check() ?? request?.Check());
         var outcome = await host.SubmitAsync(command, request, TimeFor(context));
         ThrowIf(outcome.Failure);
-        return outcome.Result.Status == CommandStatus.Ok ? outcome.Result : throw CallProblem.Of(outcome.Result, command).AsException();
+        return outcome.Result.Status == CommandStatus.Ok
+            ? outcome.Result
+            : throw CallProblem.Of(outcome.Result, command).AsException();
     }
 
     /// <param name="name">What is read; empty for everything.</param>
     /// <param name="wrong">What is wrong with the request.</param>
-    public async Task<T> ReadAsync<T>(string name, Func<OrdoState, T> read, ReadLevel level, ServerCallContext context, string? wrong = null)
+    public async Task<T> ReadAsync<T>(
+        string name,
+        Func<OrdoState, T> read,
+        ReadLevel level,
+        ServerCallContext context,
+        string? wrong = null
+    )
     {
         Permit(Right.Read, name, context);
         Check(wrong);
@@ -70,10 +82,14 @@ internal sealed class MemberRequests(MemberHost host, TimeSpan deadline)
         }
     }
 
-    /// <summary>A call waits no longer than its own deadline, and no longer than the member lets anybody wait.</summary>
+    /// <summary>
+    /// A call waits no longer than its own deadline, and no longer than the member lets anybody wait.
+    /// </summary>
     public TimeSpan TimeFor(ServerCallContext context)
     {
         var left = context.Deadline - DateTime.UtcNow;
-        return left >= deadline ? deadline : left > TimeSpan.Zero ? left : TimeSpan.Zero;
+        return left >= deadline ? deadline
+            : left > TimeSpan.Zero ? left
+            : TimeSpan.Zero;
     }
 }

@@ -9,10 +9,17 @@ using Ordo.State;
 
 namespace Ordo.Server.Grpc;
 
-/// <summary>One stream of <c>ordo.v1.Sequences/NextStream</c>: each item of each frame becomes a command of its own.</summary>
+/// <summary>
+/// One stream of <c>ordo.v1.Sequences/NextStream</c>: each item of each frame becomes a command of its own.
+/// </summary>
 /// <remarks>What is answered while a frame of answers is under way travels in the next one.</remarks>
 #pragma warning disable CA1001 // The semaphores hold nothing to give back, and answers may come when the stream has ended.
-internal sealed class NextStream(MemberHost host, AccessGate.Caller caller, TimeSpan deadline, CancellationToken stopping)
+internal sealed class NextStream(
+    MemberHost host,
+    AccessGate.Caller caller,
+    TimeSpan deadline,
+    CancellationToken stopping
+)
 #pragma warning restore CA1001
 {
     internal const int MaxFrameItems = SessionPlace.Window; // No number of a session may run further ahead.
@@ -31,10 +38,18 @@ internal sealed class NextStream(MemberHost host, AccessGate.Caller caller, Time
     private int _waiting;
     private bool _ends;
 
-    /// <summary>Serves the stream until the client has sent its last frame and has every answer, or the call is cancelled.</summary>
-    /// <remarks>When the member stops, everything is answered that it took from the stream: what has no answer is not done.</remarks>
+    /// <summary>
+    /// Serves the stream until the client has sent its last frame and has every answer, or the call is cancelled.
+    /// </summary>
+    /// <remarks>
+    /// When the member stops, everything is answered that it took from the stream: what has no answer is not done.
+    /// </remarks>
     public async Task RunAsync(
-        IAsyncStreamReader<NextFrame> requests, IServerStreamWriter<NextReplyFrame> replies, PipeReader body, CancellationToken cancellation)
+        IAsyncStreamReader<NextFrame> requests,
+        IServerStreamWriter<NextReplyFrame> replies,
+        PipeReader body,
+        CancellationToken cancellation
+    )
     {
         using var stop = stopping.UnsafeRegister(static stream => ((NextStream)stream!).End(), this);
         using var failed = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -51,7 +66,8 @@ internal sealed class NextStream(MemberHost host, AccessGate.Caller caller, Time
         await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!receiving.IsCompleted)
         {
-            // No read may be left under way; to cancel it by a token would reset the stream, which says less than its status.
+            // No read may be left under way; to cancel it by a token would reset the stream, which says less than its
+            // status.
             body.CancelPendingRead();
             await receiving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -70,7 +86,9 @@ internal sealed class NextStream(MemberHost host, AccessGate.Caller caller, Time
             var frame = requests.Current;
             if (frame.Items.Count > MaxFrameItems)
             {
-                throw CallProblem.Invalid($"A frame has {frame.Items.Count} items; allowed: at most {MaxFrameItems}.").AsException();
+                throw CallProblem
+                    .Invalid($"A frame has {frame.Items.Count} items; allowed: at most {MaxFrameItems}.")
+                    .AsException();
             }
 
             foreach (var item in frame.Items)
@@ -96,10 +114,19 @@ internal sealed class NextStream(MemberHost host, AccessGate.Caller caller, Time
 
     private void Submit(NextFrame frame, NextItem item)
     {
-        Command command = item.WhatCase == NextItem.WhatOneofCase.Issue ? RegistersFace.CommandOf(item.Name, item.Issue, item.Key)
+        Command command =
+            item.WhatCase == NextItem.WhatOneofCase.Issue ? RegistersFace.CommandOf(item.Name, item.Issue, item.Key)
             : item.WhatCase != NextItem.WhatOneofCase.None ? TopicsFace.CommandOf(item)
-            : new NextCommand(item.Name, SequencesFace.CountOf(item.Count), !item.MustExist, item.Key.Length == 0 ? null : item.Key);
-        var session = frame.SessionId == 0 ? (SessionPlace?)null : new SessionPlace(frame.SessionId, item.Number, frame.LowestAwaited);
+            : new NextCommand(
+                item.Name,
+                SequencesFace.CountOf(item.Count),
+                !item.MustExist,
+                item.Key.Length == 0 ? null : item.Key
+            );
+        var session =
+            frame.SessionId == 0
+                ? (SessionPlace?)null
+                : new SessionPlace(frame.SessionId, item.Number, frame.LowestAwaited);
         var waiting = new Item(this, item.Number, command);
         lock (_lock)
         {
@@ -124,9 +151,14 @@ internal sealed class NextStream(MemberHost host, AccessGate.Caller caller, Time
 
     /// <summary>The stream has a trace of its own at most, which is none of its items'.</summary>
     private static ActivityContext TraceOf(NextItem item) =>
-        item.TraceParent.Length > 0 && ActivityContext.TryParse(item.TraceParent, traceState: null, isRemote: true, out var trace) ? trace : default;
+        item.TraceParent.Length > 0
+        && ActivityContext.TryParse(item.TraceParent, traceState: null, isRemote: true, out var trace)
+            ? trace
+            : default;
 
-    /// <summary>Called from the member's loop: it adds the answer and wakes the sender, once for each frame of answers.</summary>
+    /// <summary>
+    /// Called from the member's loop: it adds the answer and wakes the sender, once for each frame of answers.
+    /// </summary>
     private void Answer(NextItemReply reply)
     {
         bool wakes;
@@ -213,7 +245,15 @@ internal sealed class NextStream(MemberHost host, AccessGate.Caller caller, Time
 
         public void Failed(in Failure failure) => End(CallProblem.Of(failure));
 
-        public void End(in CallProblem problem) => stream.Answer(
-            new NextItemReply { Number = number, Code = (int)problem.Status.StatusCode, Detail = problem.Status.Detail, Reason = problem.Reason });
+        public void End(in CallProblem problem) =>
+            stream.Answer(
+                new NextItemReply
+                {
+                    Number = number,
+                    Code = (int)problem.Status.StatusCode,
+                    Detail = problem.Status.Detail,
+                    Reason = problem.Reason,
+                }
+            );
     }
 }

@@ -7,28 +7,37 @@ namespace Ordo.Server.Grpc;
 /// <remarks>The library reads messages before any code of a service, and calls what goes wrong there UNKNOWN.</remarks>
 internal sealed class SoundMessages(ServiceBinderBase binder) : ServiceBinderBase
 {
-    public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, UnaryServerMethod<TRequest, TResponse>? handler) =>
-        binder.AddMethod(Checked(method), handler);
+    public override void AddMethod<TRequest, TResponse>(
+        Method<TRequest, TResponse> method,
+        UnaryServerMethod<TRequest, TResponse>? handler
+    ) => binder.AddMethod(Checked(method), handler);
 
-    public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
-        binder.AddMethod(Checked(method), handler);
+    public override void AddMethod<TRequest, TResponse>(
+        Method<TRequest, TResponse> method,
+        DuplexStreamingServerMethod<TRequest, TResponse>? handler
+    ) => binder.AddMethod(Checked(method), handler);
 
-    public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
-        binder.AddMethod(Checked(method), handler);
+    public override void AddMethod<TRequest, TResponse>(
+        Method<TRequest, TResponse> method,
+        ServerStreamingServerMethod<TRequest, TResponse>? handler
+    ) => binder.AddMethod(Checked(method), handler);
 
     private static Method<TRequest, TResponse> Checked<TRequest, TResponse>(Method<TRequest, TResponse> method)
         where TRequest : class
-        where TResponse : class => new(method.Type, method.ServiceName, method.Name, Checked(method.RequestMarshaller), method.ResponseMarshaller);
+        where TResponse : class =>
+        new(method.Type, method.ServiceName, method.Name, Checked(method.RequestMarshaller), method.ResponseMarshaller);
 
     private static Marshaller<T> Checked<T>(Marshaller<T> marshaller) => new(marshaller.ContextualSerializer, context =>
-    {
-        try
         {
-            return marshaller.ContextualDeserializer(context);
-        }
-        catch (InvalidProtocolBufferException)
-        {
-            throw CallProblem.Invalid("The message is not the one that the .proto has for this method.").AsException();
-        }
-    });
+            try
+            {
+                return marshaller.ContextualDeserializer(context);
+            }
+            catch (InvalidProtocolBufferException)
+            {
+                throw CallProblem
+                    .Invalid("The message is not the one that the .proto has for this method.")
+                    .AsException();
+            }
+        });
 }

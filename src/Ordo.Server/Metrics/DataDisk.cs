@@ -6,20 +6,27 @@ namespace Ordo.Server.Metrics;
 internal sealed class DataDisk(string directory)
 {
     // Elsewhere than on Windows any directory stands for its file system.
-    private readonly string _place = OperatingSystem.IsWindows() ? Path.GetPathRoot(Path.GetFullPath(directory))! : Path.GetFullPath(directory);
+    private readonly string _place = OperatingSystem.IsWindows()
+        ? Path.GetPathRoot(Path.GetFullPath(directory))!
+        : Path.GetFullPath(directory);
 
     /// <summary>Adds what it tells to the meter of its member.</summary>
     public void AddTo(Meter member)
     {
         member.CreateObservableGauge(
             "ordo.disk.info",
-            () => Format() is { } format ? [new Measurement<int>(1, new KeyValuePair<string, object?>("fstype", format))] : Array.Empty<Measurement<int>>(),
-            description: "Always 1; the label is the type of the file system of the data directory.");
+            () =>
+                Format() is { } format
+                    ? [new Measurement<int>(1, new KeyValuePair<string, object?>("fstype", format))]
+                    : Array.Empty<Measurement<int>>(),
+            description: "Always 1; the label is the type of the file system of the data directory."
+        );
         member.CreateObservableGauge(
             "ordo.disk.free",
             () => FreeBytes() is { } free ? [new Measurement<long>(free)] : Array.Empty<Measurement<long>>(),
             "By",
-            "Bytes that this process may still write to the file system of the data directory.");
+            "Bytes that this process may still write to the file system of the data directory."
+        );
     }
 
     /// <summary>The bytes that this process may still write there; null when the system does not tell.</summary>

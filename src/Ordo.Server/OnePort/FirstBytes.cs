@@ -6,23 +6,29 @@ using Microsoft.AspNetCore.Connections.Features;
 namespace Ordo.Server.OnePort;
 
 /// <summary>Waits for the first bytes of connections and tells their protocol, without taking a byte.</summary>
-/// <remarks>One that says nothing, or stops within HTTP/2's preface, is closed after <see cref="Patience"/>; so is one that would be one
-/// too many to wait for, and one that waits when the port stops.</remarks>
+/// <remarks>One that says nothing, or stops within HTTP/2's preface, is closed after <see cref="Patience"/>; so is one
+/// that would be one too many to wait for, and one that waits when the port stops.</remarks>
 internal sealed class FirstBytes(ConnectionLimit limit, TimeProvider time)
 {
-    /// <summary>As long as the headers of a request may take: clients speak at once, and what connects in advance dials again.</summary>
+    /// <summary>
+    /// As long as the headers of a request may take: clients speak at once, and what connects in advance dials again.
+    /// </summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private long _silent;
 
     public long Silent => Interlocked.Read(ref _silent);
 
-    /// <summary>The protocol of a connection; <see cref="SpokenProtocol.Unknown"/> for one that is to be closed.</summary>
+    /// <summary>
+    /// The protocol of a connection; <see cref="SpokenProtocol.Unknown"/> for one that is to be closed.
+    /// </summary>
     public async ValueTask<SpokenProtocol> ReadAsync(ConnectionContext connection)
     {
         try
         {
-            var protocol = connection.Transport.Input.TryRead(out var read) ? Judge(connection.Transport.Input, read) : SpokenProtocol.Unknown;
+            var protocol = connection.Transport.Input.TryRead(out var read)
+                ? Judge(connection.Transport.Input, read)
+                : SpokenProtocol.Unknown;
             return protocol is SpokenProtocol.Unknown ? await WaitInTurnAsync(connection) : protocol;
         }
         catch (Exception gone) when (gone is ConnectionResetException or ConnectionAbortedException)
@@ -31,7 +37,9 @@ internal sealed class FirstBytes(ConnectionLimit limit, TimeProvider time)
         }
     }
 
-    /// <summary>Whether a member speaks TLS (RFC 8446, §5.1): no greeting in clear is as long as these bytes would make it.</summary>
+    /// <summary>
+    /// Whether a member speaks TLS (RFC 8446, §5.1): no greeting in clear is as long as these bytes would make it.
+    /// </summary>
     public static async Task<bool> AreOfTlsAsync(ConnectionContext connection)
     {
         using var patience = new CancellationTokenSource(Patience);
@@ -50,7 +58,8 @@ internal sealed class FirstBytes(ConnectionLimit limit, TimeProvider time)
                 }
             }
         }
-        catch (Exception gone) when (gone is ConnectionResetException or ConnectionAbortedException or OperationCanceledException)
+        catch (Exception gone)
+            when (gone is ConnectionResetException or ConnectionAbortedException or OperationCanceledException)
         {
             connection.Abort();
             return false;
@@ -72,8 +81,12 @@ internal sealed class FirstBytes(ConnectionLimit limit, TimeProvider time)
 
     private async ValueTask<SpokenProtocol> WaitAsync(ConnectionContext connection, CancellationTokenSource patience)
     {
-        var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
-        await using var stop = stopping.UnsafeRegister(waiting => ((CancellationTokenSource)waiting!).Cancel(), patience);
+        var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested
+            ?? CancellationToken.None;
+        await using var stop = stopping.UnsafeRegister(
+            waiting => ((CancellationTokenSource)waiting!).Cancel(),
+            patience
+        );
         try
         {
             while (true)

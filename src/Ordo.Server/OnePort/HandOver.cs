@@ -36,8 +36,10 @@ internal sealed class HandOver(EndPoint port) : EndPoint
     {
         public bool CanBind(EndPoint endpoint) => endpoint is HandOver;
 
-        public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
-            ValueTask.FromResult<IConnectionListener>(new Listener((HandOver)endpoint));
+        public ValueTask<IConnectionListener> BindAsync(
+            EndPoint endpoint,
+            CancellationToken cancellationToken = default
+        ) => ValueTask.FromResult<IConnectionListener>(new Listener((HandOver)endpoint));
     }
 
     private sealed class Listener(HandOver handOver) : IConnectionListener

@@ -6,20 +6,28 @@ using Microsoft.Extensions.Options;
 
 namespace Ordo.Server.OnePort;
 
-/// <summary>An address whose connections are counted from when they are accepted until their sockets are closed.</summary>
-/// <remarks>One that is too many is closed before the next is accepted, so that no burst takes more files than the limit says.</remarks>
+/// <summary>
+/// An address whose connections are counted from when they are accepted until their sockets are closed.
+/// </summary>
+/// <remarks>
+/// One that is too many is closed before the next is accepted, so that no burst takes more files than the limit says.
+/// </remarks>
 internal sealed class LimitedPort(IPAddress address, int port, ConnectionLimit limit) : IPEndPoint(address, port)
 {
     private readonly ConnectionLimit _limit = limit;
 
-    internal sealed class ListenerFactory(IOptions<SocketTransportOptions> options, ILoggerFactory loggers) : IConnectionListenerFactory, IConnectionListenerFactorySelector
+    internal sealed class ListenerFactory(IOptions<SocketTransportOptions> options, ILoggerFactory loggers)
+        : IConnectionListenerFactory,
+            IConnectionListenerFactorySelector
     {
         private readonly SocketTransportFactory _sockets = new(options, loggers);
 
         public bool CanBind(EndPoint endpoint) => endpoint is LimitedPort;
 
-        public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
-            new Listener(await _sockets.BindAsync(endpoint, cancellationToken), ((LimitedPort)endpoint)._limit);
+        public async ValueTask<IConnectionListener> BindAsync(
+            EndPoint endpoint,
+            CancellationToken cancellationToken = default
+        ) => new Listener(await _sockets.BindAsync(endpoint, cancellationToken), ((LimitedPort)endpoint)._limit);
     }
 
     private sealed class Listener(IConnectionListener sockets, ConnectionLimit limit) : IConnectionListener
@@ -42,7 +50,8 @@ internal sealed class LimitedPort(IPAddress address, int port, ConnectionLimit l
             return null;
         }
 
-        public ValueTask UnbindAsync(CancellationToken cancellationToken = default) => sockets.UnbindAsync(cancellationToken);
+        public ValueTask UnbindAsync(CancellationToken cancellationToken = default) =>
+            sockets.UnbindAsync(cancellationToken);
 
         public ValueTask DisposeAsync() => sockets.DisposeAsync();
     }

@@ -11,7 +11,9 @@ internal enum SpokenProtocol
 }
 
 /// <summary>Tells HTTP/2 with prior knowledge from HTTP/1.1 by the preface that opens it (RFC 9113 §3.4).</summary>
-/// <remarks>Requests of HTTP/1.1 differ from the preface in their first two bytes, so that they are told at once.</remarks>
+/// <remarks>
+/// Requests of HTTP/1.1 differ from the preface in their first two bytes, so that they are told at once.
+/// </remarks>
 internal static class Opening
 {
     private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;

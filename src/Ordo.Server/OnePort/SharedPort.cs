@@ -8,9 +8,9 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Ordo.Server.OnePort;
 
 /// <summary>One port for HTTP/1.1 and HTTP/2; binding, stopping and limits are Kestrel's own.</summary>
-/// <remarks>With TLS, a client says in the handshake which it speaks (ALPN), and one endpoint of Kestrel serves both. Without, an endpoint
-/// speaks one of the two: the one that owns the port speaks HTTP/1.1, looks at the first bytes of each connection, and hands those of
-/// HTTP/2 with prior knowledge to an endpoint without a socket.</remarks>
+/// <remarks>With TLS, a client says in the handshake which it speaks (ALPN), and one endpoint of Kestrel serves both.
+/// Without, an endpoint speaks one of the two: the one that owns the port speaks HTTP/1.1, looks at the first bytes of
+/// each connection, and hands those of HTTP/2 with prior knowledge to an endpoint without a socket.</remarks>
 internal sealed class SharedPort(ConnectionLimit limit, ConnectionLimit waiting, TimeProvider time)
 {
     private readonly FirstBytes _first = new(waiting, time);
@@ -19,7 +19,8 @@ internal sealed class SharedPort(ConnectionLimit limit, ConnectionLimit waiting,
 
     /// <summary>What Kestrel needs among its services for <see cref="Listen"/>.</summary>
     public static void AddTo(IServiceCollection services) =>
-        services.AddSingleton<IConnectionListenerFactory, HandOver.ListenerFactory>()
+        services
+            .AddSingleton<IConnectionListenerFactory, HandOver.ListenerFactory>()
             .AddSingleton<IConnectionListenerFactory, LimitedPort.ListenerFactory>();
 
     /// <summary>Listens at an address for both protocols; without <paramref name="tls"/>, in cleartext.</summary>

@@ -6,9 +6,9 @@ using Microsoft.AspNetCore.Connections;
 namespace Ordo.Server.OnePort;
 
 /// <summary>Gives a POST or PUT of HTTP/1.0 without a body the length that it does not say.</summary>
-/// <remarks>Such a request has no body (RFC 9112 §6.3), but Kestrel refuses it with an empty 400, before any middleware of HTTP. nginx
-/// makes one of every POST without a body unless it is told otherwise. So a connection that opens with one, whole and alone, gets the
-/// header that is missing, and ends behind the answer.</remarks>
+/// <remarks>Such a request has no body (RFC 9112 §6.3), but Kestrel refuses it with an empty 400, before any middleware
+/// of HTTP. nginx makes one of every POST without a body unless it is told otherwise. So a connection that opens with
+/// one, whole and alone, gets the header that is missing, and ends behind the answer.</remarks>
 internal static class UnsaidLength
 {
     private const string Version = " HTTP/1.0\r\n";
@@ -40,7 +40,8 @@ internal static class UnsaidLength
 
         var text = Encoding.Latin1.GetString(bytes);
         var headers = text.IndexOf('\n', StringComparison.Ordinal) + 1;
-        return text[..headers].EndsWith(Version, StringComparison.Ordinal)
+        return
+            text[..headers].EndsWith(Version, StringComparison.Ordinal)
             && (text.StartsWith("POST ", StringComparison.Ordinal) || text.StartsWith("PUT ", StringComparison.Ordinal))
             && text.IndexOf(EndOfHead, StringComparison.Ordinal) == text.Length - EndOfHead.Length
             && !text.Contains("\nContent-Length:", StringComparison.OrdinalIgnoreCase)

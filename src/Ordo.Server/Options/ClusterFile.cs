@@ -19,7 +19,9 @@ internal sealed class ClusterFile
     /// <summary>The name of the file below a cluster's data directory.</summary>
     public const string FileName = "ordo.json";
 
-    /// <summary>The port from which member i has the ten ports base + 10·i … base + 10·i + 9, unless told otherwise.</summary>
+    /// <summary>
+    /// The port from which member i has the ten ports base + 10·i … base + 10·i + 9, unless told otherwise.
+    /// </summary>
     public const int DefaultBasePort = 7400;
 
     /// <summary>The most members: their number is one byte of the log.</summary>
@@ -37,8 +39,12 @@ internal sealed class ClusterFile
     /// <summary>The members, by number.</summary>
     public IReadOnlyList<MemberEntry> Members { get; }
 
-    /// <summary>A new cluster; member i has the API port <paramref name="basePort"/> + 10·i, and the peer port two above it.</summary>
-    /// <exception cref="ConfigurationException">There are too few or too many members, or the ports do not fit below 65536.</exception>
+    /// <summary>
+    /// A new cluster; member i has the API port <paramref name="basePort"/> + 10·i, and the peer port two above it.
+    /// </summary>
+    /// <exception cref="ConfigurationException">
+    /// There are too few or too many members, or the ports do not fit below 65536.
+    /// </exception>
     public static ClusterFile Create(int members, int basePort = DefaultBasePort, string address = "127.0.0.1")
     {
         if (members is < 1 or > MaxMembers)
@@ -49,17 +55,27 @@ internal sealed class ClusterFile
         var highest = MaxPort - (PortsPerMember * (members + 1));
         if (basePort < 1 || basePort > highest)
         {
-            throw new ConfigurationException($"The base port is {basePort}; allowed: 1 to {highest} for {members} members.");
+            throw new ConfigurationException(
+                $"The base port is {basePort}; allowed: 1 to {highest} for {members} members."
+            );
         }
 
         return new ClusterFile([.. Enumerable.Range(1, members).Select(EntryOf)]);
 
         MemberEntry EntryOf(int id) =>
-            new(id, address, basePort + (PortsPerMember * id), basePort + (PortsPerMember * id) + PeerPortOffset, $"member-{id}");
+            new(
+                id,
+                address,
+                basePort + (PortsPerMember * id),
+                basePort + (PortsPerMember * id) + PeerPortOffset,
+                $"member-{id}"
+            );
     }
 
     /// <summary>Reads and checks the members of a file.</summary>
-    /// <exception cref="ConfigurationException">The file is missing or no JSON, or a member's value is not allowed.</exception>
+    /// <exception cref="ConfigurationException">
+    /// The file is missing or no JSON, or a member's value is not allowed.
+    /// </exception>
     public static ClusterFile Load(string path) => ServerConfiguration.ReadFile(path).Cluster;
 
     /// <summary>Writes the file whole: a crash leaves either the old one or this one.</summary>
@@ -72,8 +88,14 @@ internal sealed class ClusterFile
         using (var file = File.Create(fresh))
         {
             using var writer = new Utf8JsonWriter(file, new JsonWriterOptions { Indented = true });
-            object content = etcd is null ? new { cluster = new { members = Members } }
-                : new { cluster = new { name = Guid.NewGuid(), members = Members }, order = "etcd", etcd = new { servers = etcd, prefix = new EtcdOptions([]).Prefix } }; // The name makes its id.
+            object content = etcd is null
+                ? new { cluster = new { members = Members } }
+                : new
+                {
+                    cluster = new { name = Guid.NewGuid(), members = Members },
+                    order = "etcd",
+                    etcd = new { servers = etcd, prefix = new EtcdOptions([]).Prefix },
+                }; // The name makes its id.
             JsonSerializer.Serialize(writer, content, JsonSerializerOptions.Web);
             writer.Flush();
             file.WriteByte((byte)'\n');
@@ -90,22 +112,40 @@ internal sealed class ClusterFile
     /// <summary>Whether a key of the configuration is the list, or a value of one of its members.</summary>
     internal static bool HasKey(string key) =>
         key.Equals(MembersKey, StringComparison.OrdinalIgnoreCase)
-        || (key.StartsWith(MembersKey + ":", StringComparison.OrdinalIgnoreCase) && key.Split(':') is [_, _, _, var value] && Keys.Contains(value, StringComparer.OrdinalIgnoreCase));
+        || (
+            key.StartsWith(MembersKey + ":", StringComparison.OrdinalIgnoreCase)
+            && key.Split(':') is [_, _, _, var value]
+            && Keys.Contains(value, StringComparer.OrdinalIgnoreCase)
+        );
 
     /// <summary>The peer port of a member that is given none.</summary>
     internal static int PeerPortOf(int id) => DefaultBasePort + (PortsPerMember * id) + PeerPortOffset;
 
     internal static ClusterFile From(IConfiguration values, Wrong wrong) =>
-        From([.. values.GetSection(MembersKey).GetChildren().Select(member => new MemberTexts($"{MembersKey}:{member.Key}", key => member[key]))], embedded: false, wrong);
+        From(
+            [
+                .. values
+                    .GetSection(MembersKey)
+                    .GetChildren()
+                    .Select(member => new MemberTexts($"{MembersKey}:{member.Key}", key => member[key])),
+            ],
+            embedded: false,
+            wrong
+        );
 
     internal static ClusterFile From(IReadOnlyList<MemberTexts> members, bool embedded, Wrong wrong)
     {
-        // A member inside a program may have no API port, and one that is alone needs no port at all: 0 stands for none.
+        // A member inside a program may have no API port, and one that is alone needs no port at all: 0 stands for
+        // none.
         var least = (Api: embedded ? 0 : 1, Peer: embedded && members.Count == 1 ? 0 : 1);
         var entries = members.Select(member => Read(member, least, wrong)).OrderBy(member => member.Id).ToList();
         if (entries.Count is < 1 or > MaxMembers)
         {
-            throw wrong(MembersKey, entries.Count == 0 ? null : $"a list of {entries.Count}", $"1 to {MaxMembers} members, each with id, address, apiPort, peerPort and data");
+            throw wrong(
+                MembersKey,
+                entries.Count == 0 ? null : $"a list of {entries.Count}",
+                $"1 to {MaxMembers} members, each with id, address, apiPort, peerPort and data"
+            );
         }
 
         if (entries.GroupBy(member => member.Id).FirstOrDefault(same => same.Count() > 1) is { } twice)
@@ -113,10 +153,19 @@ internal sealed class ClusterFile
             throw wrong(MembersKey, $"a list with id {twice.Key} twice", "each id once");
         }
 
-        var ports = entries.SelectMany(member => new[] { (member.Address, Port: member.ApiPort), (member.Address, Port: member.PeerPort) });
-        if (ports.Where(port => port.Port > 0).GroupBy(port => port).FirstOrDefault(same => same.Count() > 1) is { } taken)
+        var ports = entries.SelectMany(member =>
+            new[] { (member.Address, Port: member.ApiPort), (member.Address, Port: member.PeerPort) }
+        );
+        if (
+            ports.Where(port => port.Port > 0).GroupBy(port => port).FirstOrDefault(same => same.Count() > 1) is
+            { } taken
+        )
         {
-            throw wrong(MembersKey, $"a list with {taken.Key.Address}:{taken.Key.Port} twice", "each address and port once");
+            throw wrong(
+                MembersKey,
+                $"a list with {taken.Key.Address}:{taken.Key.Port} twice",
+                "each address and port once"
+            );
         }
 
         return new ClusterFile(entries);
@@ -126,17 +175,25 @@ internal sealed class ClusterFile
     {
         var id = Number("id", 1, MaxMembers, "a number from 1 to 255");
         return new MemberEntry(
-            id, Text("address", "a host name or an IP address"), Port("apiPort", least.Api), Port("peerPort", least.Peer), Text("data", "a directory"));
+            id,
+            Text("address", "a host name or an IP address"),
+            Port("apiPort", least.Api),
+            Port("peerPort", least.Peer),
+            Text("data", "a directory")
+        );
 
-        int Port(string key, int min) => Number(key, min, MaxPort, min == 0 ? "a port from 1 to 65535, or 0 for none" : "a port from 1 to 65535");
+        int Port(string key, int min) =>
+            Number(key, min, MaxPort, min == 0 ? "a port from 1 to 65535, or 0 for none" : "a port from 1 to 65535");
 
-        int Number(string key, int min, int max, string allowed) => int.TryParse(member.Value(key), out var value) && value >= min && value <= max
-            ? value
-            : throw wrong($"{member.At}:{key}", member.Value(key), allowed);
+        int Number(string key, int min, int max, string allowed) =>
+            int.TryParse(member.Value(key), out var value) && value >= min && value <= max
+                ? value
+                : throw wrong($"{member.At}:{key}", member.Value(key), allowed);
 
-        string Text(string key, string allowed) => member.Value(key) is { } value && !string.IsNullOrWhiteSpace(value)
-            ? value
-            : throw wrong($"{member.At}:{key}", member.Value(key), allowed);
+        string Text(string key, string allowed) =>
+            member.Value(key) is { } value && !string.IsNullOrWhiteSpace(value)
+                ? value
+                : throw wrong($"{member.At}:{key}", member.Value(key), allowed);
     }
 
     /// <summary>The values of a member as they were written, by their keys, and where they stand.</summary>

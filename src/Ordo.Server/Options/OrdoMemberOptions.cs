@@ -4,52 +4,80 @@ using Ordo.Node.Hosting;
 
 namespace Ordo.Server.Options;
 
-/// <summary>What a member runs with: inside a program the section <c>Ordo</c> of the configuration, then what the program sets.</summary>
-/// <remarks>Nothing need be set: then it is a cluster of one without a port, with its data in <c>ordo-data/member-1</c> below the content
-/// root. The keys are those of <c>ordo.json</c> (docs/OPERATIONS.md), but <c>log:level</c>: a member logs as its program.</remarks>
+/// <summary>
+/// What a member runs with: inside a program the section <c>Ordo</c> of the configuration, then what the program sets.
+/// </summary>
+/// <remarks>Nothing need be set: then it is a cluster of one without a port, with its data in <c>ordo-data/member-1</c>
+/// below the content root. The keys are those of <c>ordo.json</c> (docs/OPERATIONS.md), but <c>log:level</c>: a member
+/// logs as its program.</remarks>
 public sealed record OrdoMemberOptions : MemberSettings
 {
     /// <summary>The section of the configuration.</summary>
     public const string SectionName = "Ordo";
 
-    /// <summary>Which of <see cref="Members"/> this program runs (<c>member</c>); it need not be set for a cluster of one.</summary>
+    /// <summary>
+    /// Which of <see cref="Members"/> this program runs (<c>member</c>); it need not be set for a cluster of one.
+    /// </summary>
     public int Member { get; set; }
 
-    /// <summary>All members of the cluster, the same list in every program (<c>cluster:members</c>); empty for a cluster of one.</summary>
+    /// <summary>
+    /// All members of the cluster, the same list in every program (<c>cluster:members</c>); empty for a cluster of one.
+    /// </summary>
     /// <remarks>The configuration may leave out <c>peerPort</c> (7402 + 10·id), <c>apiPort</c> (none) and <c>data</c>
-    /// (<c>ordo-data/member-ID</c>). Several members open their peer ports, and the API ports that their entries name.</remarks>
+    /// (<c>ordo-data/member-ID</c>). Several members open their peer ports, and the API ports that their entries
+    /// name.</remarks>
     public IList<MemberEntry> Members { get; init; } = [];
 
-    /// <summary>The directory of this member's data (<c>data</c>): by default that of its entry, or <c>ordo-data/member-ID</c>.</summary>
-    /// <remarks>A relative one stands below the content root. Once it is deleted, a cluster of one counts from the start again.</remarks>
+    /// <summary>
+    /// The directory of this member's data (<c>data</c>): by default that of its entry, or <c>ordo-data/member-ID</c>.
+    /// </summary>
+    /// <remarks>
+    /// A relative one stands below the content root. Once it is deleted, a cluster of one counts from the start again.
+    /// </remarks>
     public string DataDirectory { get; set; } = "";
 
-    /// <summary>Whether a new directory may take part in forming a cluster (<c>bootstrap</c>, PROMISES 9); true by default.</summary>
-    /// <remarks>False once the cluster is formed keeps a program whose directories were all lost from beginning anew.</remarks>
+    /// <summary>
+    /// Whether a new directory may take part in forming a cluster (<c>bootstrap</c>, PROMISES 9); true by default.
+    /// </summary>
+    /// <remarks>
+    /// False once the cluster is formed keeps a program whose directories were all lost from beginning anew.
+    /// </remarks>
     public bool Bootstrap { get; set; } = true;
 
-    /// <summary>A name for a new cluster, the same for every member (<c>cluster:name</c>), with which a majority of them begins.</summary>
-    /// <remarks>Default empty: all members meet first. With a name, a member that lost its directory before all others had met it goes
-    /// unnoticed; use a name that no earlier cluster of the same members had.</remarks>
+    /// <summary>
+    /// A name for a new cluster, the same for every member (<c>cluster:name</c>), with which a majority of them begins.
+    /// </summary>
+    /// <remarks>Default empty: all members meet first. With a name, a member that lost its directory before all others
+    /// had met it goes unnoticed; use a name that no earlier cluster of the same members had.</remarks>
     public string ClusterName { get; set; } = "";
 
-    /// <summary>The port of the API: REST, gRPC, status page, metrics (<c>apiPort</c>); default 0: that of its entry, or none.</summary>
+    /// <summary>
+    /// The port of the API: REST, gRPC, status page, metrics (<c>apiPort</c>); default 0: that of its entry, or none.
+    /// </summary>
     public int ApiPort { get; set; }
 
     /// <summary>Where the ports listen (<c>listen</c>): an IP address, a host name or <c>*</c> for all.</summary>
     /// <remarks>Default empty: at the member's address, 127.0.0.1 for a cluster of one.</remarks>
     public string Listen { get; set; } = "";
 
-    /// <summary>How long one call of <c>IOrdoClient</c> tries, with repeats (<c>timeout</c>): 10 ms to 10 minutes; default 10 s.</summary>
+    /// <summary>
+    /// How long one call of <c>IOrdoClient</c> tries, with repeats (<c>timeout</c>): 10 ms to 10 minutes; default 10 s.
+    /// </summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long a request to the API port waits (<c>requests:deadlineMs</c>): 100 ms to 10 minutes; default 5 s.</summary>
+    /// <summary>
+    /// How long a request to the API port waits (<c>requests:deadlineMs</c>): 100 ms to 10 minutes; default 5 s.
+    /// </summary>
     public TimeSpan Deadline { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The longest body of a request in bytes (<c>requests:maxBodyBytes</c>): 1 KiB to 1 MiB; default 64 KiB.</summary>
+    /// <summary>
+    /// The longest body of a request in bytes (<c>requests:maxBodyBytes</c>): 1 KiB to 1 MiB; default 64 KiB.
+    /// </summary>
     public int MaxBodyBytes { get; set; } = 64 * 1024;
 
-    /// <summary>The most connections to the API port at once (<c>requests:maxConnections</c>): 10 to 1 000 000; default 10 000.</summary>
+    /// <summary>
+    /// The most connections to the API port at once (<c>requests:maxConnections</c>): 10 to 1 000 000; default 10 000.
+    /// </summary>
     public int MaxConnections { get; set; } = 10_000;
 
     internal TlsFiles Tls { get; set; } = new("", "", "");
@@ -73,7 +101,9 @@ public sealed record OrdoMemberOptions : MemberSettings
 
     internal LogLevel LogLevel { get; set; } = LogLevel.Warning;
 
-    /// <summary>What leads the name of a setting in messages: <c>--</c> for <c>ordo serve</c>, <c>Ordo:</c> for a program.</summary>
+    /// <summary>
+    /// What leads the name of a setting in messages: <c>--</c> for <c>ordo serve</c>, <c>Ordo:</c> for a program.
+    /// </summary>
     internal string SettingPrefix { get; init; } = "--";
 
     internal MemberEntry Self => Members.Single(member => member.Id == Member);
@@ -82,5 +112,7 @@ public sealed record OrdoMemberOptions : MemberSettings
 /// <summary>Where a member's certificate is; empty texts are none.</summary>
 /// <param name="Certificate">A file in PEM: the certificate, and behind it those between it and its root.</param>
 /// <param name="Key">A file in PEM: its private key, without a password.</param>
-/// <param name="Authority">A file in PEM: the roots of the authority that certifies members and clients; empty for none.</param>
+/// <param name="Authority">
+/// A file in PEM: the roots of the authority that certifies members and clients; empty for none.
+/// </param>
 internal sealed record TlsFiles(string Certificate, string Key, string Authority);

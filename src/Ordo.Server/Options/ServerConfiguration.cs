@@ -10,8 +10,12 @@ namespace Ordo.Server.Options;
 /// <param name="Origin">default, file, environment or command line.</param>
 internal sealed record EffectiveValue(string Key, string Value, string Origin);
 
-/// <summary>The configuration of one member: everything is checked before anything is used, and each value knows its origin.</summary>
-/// <remarks>The command line wins over the environment (<c>ORDO_…</c>, with <c>__</c> for <c>:</c>), and that over the file.</remarks>
+/// <summary>
+/// The configuration of one member: everything is checked before anything is used, and each value knows its origin.
+/// </summary>
+/// <remarks>
+/// The command line wins over the environment (<c>ORDO_…</c>, with <c>__</c> for <c>:</c>), and that over the file.
+/// </remarks>
 internal sealed class ServerConfiguration
 {
     private const string EnvironmentPrefix = "ORDO_";
@@ -48,12 +52,21 @@ internal sealed class ServerConfiguration
         Settings.Read(_root, Settings.All, options, Wrong);
         if (options.Member == 0)
         {
-            throw new ConfigurationException($"No member is chosen: give --member: one of {string.Join(", ", Cluster.Members.Select(member => member.Id))}.");
+            throw new ConfigurationException(
+                $"No member is chosen: give --member: one of {string.Join(", ", Cluster.Members.Select(member => member.Id))}."
+            );
         }
 
         Settings.CheckTogether(options, Wrong);
-        options.Tls = new TlsFiles(FullPathOf(options.Tls.Certificate), FullPathOf(options.Tls.Key), FullPathOf(options.Tls.Authority));
-        options.DataDirectory = options.DataDirectory.Length > 0 ? FullPathOf(options.DataDirectory) : ClusterFile.DataDirectory(_path ?? ClusterFile.FileName, options.Self);
+        options.Tls = new TlsFiles(
+            FullPathOf(options.Tls.Certificate),
+            FullPathOf(options.Tls.Key),
+            FullPathOf(options.Tls.Authority)
+        );
+        options.DataDirectory =
+            options.DataDirectory.Length > 0
+                ? FullPathOf(options.DataDirectory)
+                : ClusterFile.DataDirectory(_path ?? ClusterFile.FileName, options.Self);
         return options;
 
         static string FullPathOf(string path) => path.Length == 0 ? "" : Path.GetFullPath(path);
@@ -69,30 +82,44 @@ internal sealed class ServerConfiguration
 
     internal static ServerConfiguration ReadFile(string path) => Build(FromFile(path), path);
 
-    /// <summary>Where the member's own entry fills a gap, the entry is what counts, and it stands in the list of members.</summary>
+    /// <summary>
+    /// Where the member's own entry fills a gap, the entry is what counts, and it stands in the list of members.
+    /// </summary>
     private EffectiveValue ValueOf(Setting setting, OrdoMemberOptions options)
     {
-        var isFilled = (setting == Settings.Data || setting == Settings.Listen) && string.IsNullOrEmpty(_root[setting.Key]);
+        var isFilled =
+            (setting == Settings.Data || setting == Settings.Listen) && string.IsNullOrEmpty(_root[setting.Key]);
         var value = isFilled && setting == Settings.Listen ? options.Self.Address : setting.Of(options);
-        value = (setting == Settings.FirstAdmin || setting == Settings.EtcdUser) && value.Length > 0 ? "(set, and not shown)" : value;
+        value =
+            (setting == Settings.FirstAdmin || setting == Settings.EtcdUser) && value.Length > 0
+                ? "(set, and not shown)"
+                : value;
         return new EffectiveValue(setting.Key, value, isFilled ? "list of members" : OriginOf(setting.Key));
     }
 
     private IEnumerable<EffectiveValue> MembersInOrder() =>
-        _root.GetSection(ClusterFile.MembersKey).AsEnumerable().Where(pair => pair.Value is not null)
-            .OrderBy(pair => pair.Key, StringComparer.Ordinal).Select(pair => new EffectiveValue(pair.Key, pair.Value!, OriginOf(pair.Key)));
+        _root
+            .GetSection(ClusterFile.MembersKey)
+            .AsEnumerable()
+            .Where(pair => pair.Value is not null)
+            .OrderBy(pair => pair.Key, StringComparer.Ordinal)
+            .Select(pair => new EffectiveValue(pair.Key, pair.Value!, OriginOf(pair.Key)));
 
     private static IConfigurationBuilder FromFile(string? path)
     {
         var builder = new ConfigurationBuilder();
-        return path is null ? builder : builder.AddJsonFile(Path.GetFullPath(path), optional: false, reloadOnChange: false);
+        return path is null
+            ? builder
+            : builder.AddJsonFile(Path.GetFullPath(path), optional: false, reloadOnChange: false);
     }
 
     private static ServerConfiguration Build(IConfigurationBuilder builder, string? path)
     {
         if (Directory.Exists(path))
         {
-            throw new ConfigurationException($"'{path}' is a directory: give the file, such as {Path.Combine(path, ClusterFile.FileName)}.");
+            throw new ConfigurationException(
+                $"'{path}' is a directory: give the file, such as {Path.Combine(path, ClusterFile.FileName)}."
+            );
         }
 
         try
@@ -101,17 +128,24 @@ internal sealed class ServerConfiguration
         }
         catch (Exception failure) when (failure is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw new ConfigurationException($"There is no file '{path}'. `ordo up` writes one for its cluster; docs/OPERATIONS.md shows what stands in it.");
+            throw new ConfigurationException(
+                $"There is no file '{path}'. `ordo up` writes one for its cluster; docs/OPERATIONS.md shows what stands in it."
+            );
         }
-        catch (Exception failure) when (failure is InvalidDataException or FormatException or UnauthorizedAccessException)
+        catch (Exception failure)
+            when (failure is InvalidDataException or FormatException or UnauthorizedAccessException)
         {
-            throw new ConfigurationException($"'{path}' cannot be read: {(failure.InnerException?.InnerException ?? failure.InnerException ?? failure).Message}");
+            throw new ConfigurationException(
+                $"'{path}' cannot be read: {(failure.InnerException?.InnerException ?? failure.InnerException ?? failure).Message}"
+            );
         }
     }
 
     private void RefuseUnknownKeys()
     {
-        foreach (var provider in _root.Providers.Where(provider => provider is not EnvironmentVariablesConfigurationProvider))
+        foreach (
+            var provider in _root.Providers.Where(provider => provider is not EnvironmentVariablesConfigurationProvider)
+        )
         {
             if (KeysOf(provider, null).FirstOrDefault(key => !Settings.IsKnown(key, Settings.All)) is { } unknown)
             {
@@ -121,17 +155,22 @@ internal sealed class ServerConfiguration
     }
 
     private static IEnumerable<string> KeysOf(IConfigurationProvider provider, string? parent) =>
-        provider.GetChildKeys([], parent).Distinct(StringComparer.OrdinalIgnoreCase).SelectMany(child =>
-        {
-            var key = parent is null ? child : $"{parent}:{child}";
-            return KeysOf(provider, key).DefaultIfEmpty(key);
-        });
+        provider
+            .GetChildKeys([], parent)
+            .Distinct(StringComparer.OrdinalIgnoreCase)
+            .SelectMany(child =>
+            {
+                var key = parent is null ? child : $"{parent}:{child}";
+                return KeysOf(provider, key).DefaultIfEmpty(key);
+            });
 
     private ConfigurationException Wrong(string key, string? value, string allowed) =>
         new($"{key} is {(value is null ? "not set" : $"'{value}' ({OriginOf(key)})")}; allowed: {allowed}.");
 
     private string OriginOf(string key) =>
-        _root.Providers.LastOrDefault(provider => provider.TryGet(key, out _) || provider.GetChildKeys([], key).Any()) switch
+        _root.Providers.LastOrDefault(provider =>
+            provider.TryGet(key, out _) || provider.GetChildKeys([], key).Any()
+        ) switch
         {
             null => "default",
             JsonConfigurationProvider => "file",
@@ -140,5 +179,7 @@ internal sealed class ServerConfiguration
         };
 }
 
-/// <summary>The configuration cannot be used; the message is one line: the key, its value and origin, and what is allowed.</summary>
+/// <summary>
+/// The configuration cannot be used; the message is one line: the key, its value and origin, and what is allowed.
+/// </summary>
 public sealed class ConfigurationException(string message) : Exception(message);

@@ -8,7 +8,9 @@ using Ordo.State;
 
 namespace Ordo.Server.Pages;
 
-/// <summary>The last hour as this member saw it, for the charts of its page: a sample each ten seconds, kept in memory.</summary>
+/// <summary>
+/// The last hour as this member saw it, for the charts of its page: a sample each ten seconds, kept in memory.
+/// </summary>
 /// <remarks>It listens to the member's meter, as any program could.</remarks>
 internal sealed class LastHour : IDisposable
 {
@@ -21,7 +23,12 @@ internal sealed class LastHour : IDisposable
     private readonly LatencyCounts _latencies = new();
     private readonly Lock _lock = new();
     private readonly Queue<Sample> _samples = new(Kept);
-    private readonly Dictionary<string, long> _now = new() { [Ids] = 0, [Messages] = 0, [Leader] = 0 };
+    private readonly Dictionary<string, long> _now = new()
+    {
+        [Ids] = 0,
+        [Messages] = 0,
+        [Leader] = 0,
+    };
     private (long At, long Ids, long Messages) _before;
 
     private const string Ids = "ordo.ids";
@@ -46,7 +53,9 @@ internal sealed class LastHour : IDisposable
         _timer = time.CreateTimer(_ => Take(), null, Interval, Interval);
     }
 
-    /// <summary>What happened within ten seconds, a second; and the times in milliseconds, null when nobody asked for anything.</summary>
+    /// <summary>
+    /// What happened within ten seconds, a second; and the times in milliseconds, null when nobody asked for anything.
+    /// </summary>
     /// <param name="Leader">Who led at their end; 0 for nobody.</param>
     private sealed record Sample(double Ids, double Messages, double? P50Ms, double? P99Ms, int Leader);
 
@@ -72,7 +81,15 @@ internal sealed class LastHour : IDisposable
                 _samples.Dequeue();
             }
 
-            _samples.Enqueue(new Sample(Since(_now[Ids], _before.Ids) / seconds, Since(_now[Messages], _before.Messages) / seconds, latency?.P50Ms, latency?.P99Ms, (int)_now[Leader]));
+            _samples.Enqueue(
+                new Sample(
+                    Since(_now[Ids], _before.Ids) / seconds,
+                    Since(_now[Messages], _before.Messages) / seconds,
+                    latency?.P50Ms,
+                    latency?.P99Ms,
+                    (int)_now[Leader]
+                )
+            );
             _before = (at, _now[Ids], _now[Messages]);
         }
     }

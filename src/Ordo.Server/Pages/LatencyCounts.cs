@@ -2,7 +2,9 @@ using System.Numerics;
 
 namespace Ordo.Server.Pages;
 
-/// <summary>Counts times in buckets of an eighth of a power of two, so that a quantile is right to within 12 %.</summary>
+/// <summary>
+/// Counts times in buckets of an eighth of a power of two, so that a quantile is right to within 12 %.
+/// </summary>
 internal sealed class LatencyCounts
 {
     private const int Parts = 8;
@@ -16,7 +18,9 @@ internal sealed class LatencyCounts
         Interlocked.Increment(ref _counts[(octave * Parts) + (int)(microseconds >> (octave - 3)) - Parts]);
     }
 
-    /// <summary>Empties the counts, and gives the times that 50 and 99 of a hundred were below; null when there were none.</summary>
+    /// <summary>
+    /// Empties the counts, and gives the times that 50 and 99 of a hundred were below; null when there were none.
+    /// </summary>
     public (double P50Ms, double P99Ms)? Take()
     {
         var counts = Array.ConvertAll(_counts, _ => 0);

@@ -10,7 +10,8 @@ namespace Ordo.Server.Pages;
 internal static class StatusPage
 {
     /// <summary>The page loads nothing from elsewhere and runs no other script than its own.</summary>
-    private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; frame-ancestors 'none'";
+    private const string Policy =
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; frame-ancestors 'none'";
 
     public static void Map(IEndpointRouteBuilder routes)
     {

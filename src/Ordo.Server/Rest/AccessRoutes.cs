@@ -12,22 +12,53 @@ namespace Ordo.Server.Rest;
 /// <summary><c>/v1/access</c>: who may do what. A token never comes here, only its hash.</summary>
 internal sealed class AccessRoutes(MemberFace face)
 {
-    private const string Allowed = """The body is like {"tokenSha256":"64 hexadecimal digits","read":["prefix"],"take":[],"admin":[]}, each optional; an empty prefix stands for everything.""";
+    private const string Allowed =
+        """The body is like {"tokenSha256":"64 hexadecimal digits","read":["prefix"],"take":[],"admin":[]}, each optional; an empty prefix stands for everything.""";
 
     private static readonly string[] Names = ["tokenSha256", "read", "take", "admin"];
 
     public void Map(IEndpointRouteBuilder routes)
     {
         var name = Describe.InPath("name", Schemas.Name, "The user.");
-        routes.MapGet("/v1/access", ListAsync).NeedsRight(Right.Admin).As(
-            ListAsync, "access", "listUsers", "Who may do what; without users everybody may do everything.",
-            Describe.InReadLevel(), Describe.Answers(200, "By name.", Schemas.Users), Describe.Refuses(400, 503));
-        routes.MapPut("/v1/access/{name}", SetAsync).NeedsRight(Right.Admin, onEverything: true).As(
-            SetAsync, "access", "setUser", "Gives a user rights instead of those it had. The first user must be an admin on everything.",
-            name, Describe.InSession(), Describe.Body(Schemas.UserBody), Describe.Answers(200, "It holds for every member.", Schemas.User), Describe.Refuses(400, 409, 413, 415, 503, 504));
-        routes.MapDelete("/v1/access/{name}", RemoveAsync).NeedsRight(Right.Admin, onEverything: true).As(
-            RemoveAsync, "access", "removeUser", "Takes all rights from a user.",
-            name, Describe.InSession(), Describe.Answers(204, "It was removed."), Describe.Refuses(400, 404, 409, 413, 415, 503, 504));
+        routes
+            .MapGet("/v1/access", ListAsync)
+            .NeedsRight(Right.Admin)
+            .As(
+                ListAsync,
+                "access",
+                "listUsers",
+                "Who may do what; without users everybody may do everything.",
+                Describe.InReadLevel(),
+                Describe.Answers(200, "By name.", Schemas.Users),
+                Describe.Refuses(400, 503)
+            );
+        routes
+            .MapPut("/v1/access/{name}", SetAsync)
+            .NeedsRight(Right.Admin, onEverything: true)
+            .As(
+                SetAsync,
+                "access",
+                "setUser",
+                "Gives a user rights instead of those it had. The first user must be an admin on everything.",
+                name,
+                Describe.InSession(),
+                Describe.Body(Schemas.UserBody),
+                Describe.Answers(200, "It holds for every member.", Schemas.User),
+                Describe.Refuses(400, 409, 413, 415, 503, 504)
+            );
+        routes
+            .MapDelete("/v1/access/{name}", RemoveAsync)
+            .NeedsRight(Right.Admin, onEverything: true)
+            .As(
+                RemoveAsync,
+                "access",
+                "removeUser",
+                "Takes all rights from a user.",
+                name,
+                Describe.InSession(),
+                Describe.Answers(204, "It was removed."),
+                Describe.Refuses(400, 404, 409, 413, 415, 503, 504)
+            );
     }
 
     private async Task ListAsync(HttpContext context)
@@ -51,17 +82,28 @@ internal sealed class AccessRoutes(MemberFace face)
 
     private async Task SetAsync(HttpContext context)
     {
-        if (await face.SubmitAsync<SetAccessCommand>(context, (string)context.Request.RouteValues["name"]!, TryRead) is not null
-            && await face.ReadOnAsync(context, state => state.Access.Users) is { } users)
+        if (
+            await face.SubmitAsync<SetAccessCommand>(context, (string)context.Request.RouteValues["name"]!, TryRead)
+                is not null
+            && await face.ReadOnAsync(context, state => state.Access.Users) is { } users
+        )
         {
             var set = users.FirstOrDefault(user => user.Name == (string)context.Request.RouteValues["name"]!);
-            Json.Write(context.Response, writer => Write(writer, set ?? new AccessUser((string)context.Request.RouteValues["name"]!, default, [])));
+            Json.Write(context.Response, writer =>
+                Write(writer, set ?? new AccessUser((string)context.Request.RouteValues["name"]!, default, []))
+            );
         }
     }
 
-    private Task RemoveAsync(HttpContext context) => face.CarryOutAsync(context, new SetAccessCommand((string)context.Request.RouteValues["name"]!, default, []));
+    private Task RemoveAsync(HttpContext context) =>
+        face.CarryOutAsync(context, new SetAccessCommand((string)context.Request.RouteValues["name"]!, default, []));
 
-    private static bool TryRead(string name, ReadOnlySequence<byte> json, out SetAccessCommand command, out Problem problem)
+    private static bool TryRead(
+        string name,
+        ReadOnlySequence<byte> json,
+        out SetAccessCommand command,
+        out Problem problem
+    )
     {
         command = new SetAccessCommand(name, default, []);
         var wrong = TryRead(json, ref command) && command.Rules.Count > 0 ? command.Check() : Allowed;
@@ -84,7 +126,11 @@ internal sealed class AccessRoutes(MemberFace face)
                 }
                 else if (place > 0)
                 {
-                    rules.AddRange(member.Value.EnumerateArray().Select(prefix => new AccessRule((Right)place, prefix.GetString()!)));
+                    rules.AddRange(
+                        member
+                            .Value.EnumerateArray()
+                            .Select(prefix => new AccessRule((Right)place, prefix.GetString()!))
+                    );
                 }
                 else
                 {
@@ -95,7 +141,8 @@ internal sealed class AccessRoutes(MemberFace face)
             command = command with { Rules = rules };
             return rules.TrueForAll(rule => rule.Prefix is not null);
         }
-        catch (Exception failure) when (failure is JsonException or InvalidOperationException or FormatException or ArgumentNullException)
+        catch (Exception failure)
+            when (failure is JsonException or InvalidOperationException or FormatException or ArgumentNullException)
         {
             return false;
         }

@@ -15,15 +15,29 @@ internal sealed class BackupRoute(MemberFace face)
 {
     private const string ContentType = "application/octet-stream";
 
-    /// <summary>A backup has time, and callers have none: sent as fast as it can be read, it costs them a third of their ids.</summary>
+    /// <summary>
+    /// A backup has time, and callers have none: sent as fast as it can be read, it costs them a third of their ids.
+    /// </summary>
     private const double BytesPerMs = 25_000;
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/v1/cluster/backup", SendAsync).NeedsRight(Right.Admin).As(
-        SendAsync, "cluster", "takeBackup",
-        "All that the cluster holds, at one position: what 'ordo restore' makes a new cluster from.",
-        Describe.InReadLevel(),
-        Describe.Answers(200, "The backup. Its last four bytes are a checksum of all before them, so that one that is cut off is known.", ContentType, Schemas.Bytes),
-        Describe.Refuses(400, 503));
+    public void Map(IEndpointRouteBuilder routes) =>
+        routes
+            .MapGet("/v1/cluster/backup", SendAsync)
+            .NeedsRight(Right.Admin)
+            .As(
+                SendAsync,
+                "cluster",
+                "takeBackup",
+                "All that the cluster holds, at one position: what 'ordo restore' makes a new cluster from.",
+                Describe.InReadLevel(),
+                Describe.Answers(
+                    200,
+                    "The backup. Its last four bytes are a checksum of all before them, so that one that is cut off is known.",
+                    ContentType,
+                    Schemas.Bytes
+                ),
+                Describe.Refuses(400, 503)
+            );
 
     private async Task SendAsync(HttpContext context)
     {
@@ -36,7 +50,12 @@ internal sealed class BackupRoute(MemberFace face)
         context.Response.ContentType = ContentType;
 
         // The image is written by one call, which waits for the reader: on a thread of its own, not one of the pool.
-        await Task.Factory.StartNew(() => Write(context, cluster, image), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        await Task.Factory.StartNew(
+            () => Write(context, cluster, image),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
     }
 
     private static void Write(HttpContext context, Guid cluster, StateImage image)

@@ -9,7 +9,9 @@ using Ordo.State;
 
 namespace Ordo.Server.Rest;
 
-/// <summary><c>/v1/topics/{name}/checkpoint</c>: a state that stands for all messages up to an offset (PROMISES 20).</summary>
+/// <summary>
+/// <c>/v1/topics/{name}/checkpoint</c>: a state that stands for all messages up to an offset (PROMISES 20).
+/// </summary>
 internal sealed class CheckpointRoutes(MemberFace face)
 {
     private const string OffsetHeader = "Ordo-Offset";
@@ -18,27 +20,49 @@ internal sealed class CheckpointRoutes(MemberFace face)
     public void Map(IEndpointRouteBuilder routes)
     {
         var name = Describe.InPath("name", Schemas.Name, "The topic.");
-        routes.MapGet("/v1/topics/{name}/checkpoint", LoadAsync).As(
-            LoadAsync, "topics", "loadCheckpoint",
-            $"The newest checkpoint, as it was saved; the header {OffsetHeader} tells the last offset for which it stands.",
-            name,
-            Describe.InReadLevel(),
-            Describe.Answers(200, "The bytes.", ContentType, Schemas.Bytes),
-            Describe.Refuses(400, 404, 503));
-        routes.MapPut("/v1/topics/{name}/checkpoint", SaveAsync).NeedsRight(Right.Take).WithMetadata(RequestBody.OwnLimit).As(
-            SaveAsync, "topics", "saveCheckpoint",
-            "Saves a checkpoint, of 64 MiB at most. Messages for which the last two stand may go when the topic's limits say so.",
-            name,
-            Describe.InQuery("offset", Schemas.Positive, "The last offset for which it stands: behind that of the checkpoint before. It must be given."),
-            Describe.Body(ContentType, Schemas.Bytes),
-            Describe.Answers(204, "It was saved."),
-            Describe.Refuses(400, 404, 409, 413, 503, 504));
+        routes
+            .MapGet("/v1/topics/{name}/checkpoint", LoadAsync)
+            .As(
+                LoadAsync,
+                "topics",
+                "loadCheckpoint",
+                $"The newest checkpoint, as it was saved; the header {OffsetHeader} tells the last offset for which it stands.",
+                name,
+                Describe.InReadLevel(),
+                Describe.Answers(200, "The bytes.", ContentType, Schemas.Bytes),
+                Describe.Refuses(400, 404, 503)
+            );
+        routes
+            .MapPut("/v1/topics/{name}/checkpoint", SaveAsync)
+            .NeedsRight(Right.Take)
+            .WithMetadata(RequestBody.OwnLimit)
+            .As(
+                SaveAsync,
+                "topics",
+                "saveCheckpoint",
+                "Saves a checkpoint, of 64 MiB at most. Messages for which the last two stand may go when the topic's limits say so.",
+                name,
+                Describe.InQuery(
+                    "offset",
+                    Schemas.Positive,
+                    "The last offset for which it stands: behind that of the checkpoint before. It must be given."
+                ),
+                Describe.Body(ContentType, Schemas.Bytes),
+                Describe.Answers(204, "It was saved."),
+                Describe.Refuses(400, 404, 409, 413, 503, 504)
+            );
     }
 
     private async Task LoadAsync(HttpContext context)
     {
-        if (!TopicRoutes.TryName(context, out var name)
-            || await face.ReadAsync(context, state => new Found(state.Topics.Find(name) is not null, state.Topics.FindCheckpoint(name))) is not { } found)
+        if (
+            !TopicRoutes.TryName(context, out var name)
+            || await face.ReadAsync(context, state => new Found(
+                state.Topics.Find(name) is not null,
+                state.Topics.FindCheckpoint(name)
+            ))
+                is not { } found
+        )
         {
             return;
         }
@@ -49,7 +73,9 @@ internal sealed class CheckpointRoutes(MemberFace face)
         }
         else if (found.HasTopic)
         {
-            new Problem(StatusCodes.Status404NotFound, "no-checkpoint", $"The topic '{name}' has no checkpoint.").Write(context.Response);
+            new Problem(StatusCodes.Status404NotFound, "no-checkpoint", $"The topic '{name}' has no checkpoint.").Write(
+                context.Response
+            );
         }
         else
         {
@@ -82,7 +108,9 @@ internal sealed class CheckpointRoutes(MemberFace face)
         var text = context.Request.Query["offset"];
         if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var offset) || offset == 0)
         {
-            Problem.Invalid($"offset is {Quoted.Text(text)}; allowed: a whole number from 1 to {long.MaxValue}.").Write(context.Response);
+            Problem
+                .Invalid($"offset is {Quoted.Text(text)}; allowed: a whole number from 1 to {long.MaxValue}.")
+                .Write(context.Response);
             return;
         }
 

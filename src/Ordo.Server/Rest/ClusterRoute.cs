@@ -10,10 +10,17 @@ namespace Ordo.Server.Rest;
 /// <summary><c>GET /v1/cluster</c>: the members as this one sees them.</summary>
 internal sealed class ClusterRoute(MemberFace face)
 {
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/v1/cluster", AnswerAsync).NeedsRight(Right.None).As(
-        AnswerAsync, "cluster", "showCluster",
-        "The members as this one sees them.",
-        Describe.Answers(200, "Always, also without a leader.", Schemas.Cluster));
+    public void Map(IEndpointRouteBuilder routes) =>
+        routes
+            .MapGet("/v1/cluster", AnswerAsync)
+            .NeedsRight(Right.None)
+            .As(
+                AnswerAsync,
+                "cluster",
+                "showCluster",
+                "The members as this one sees them.",
+                Describe.Answers(200, "Always, also without a leader.", Schemas.Cluster)
+            );
 
     private async Task AnswerAsync(HttpContext context)
     {

@@ -6,124 +6,269 @@ namespace Ordo.Server.Rest;
 /// <summary>What a client is told about a command that was ordered and changed nothing.</summary>
 internal static class CommandProblem
 {
-    public static Problem Of(in CommandResult result, Command command) => result.Status switch
-    {
-        CommandStatus.NotFound when command is TopicCommand topic => UnknownTopic(topic.Topic),
-        CommandStatus.NotFound when command is SetAccessCommand set => new(StatusCodes.Status404NotFound, "unknown-user", $"There is no user '{set.Name}'."),
-        CommandStatus.NoAdmin => Conflict("no-admin", "Nobody would be left who may do everything. Give somebody the right admin on everything first."),
-        CommandStatus.AccessFull => Problem.NotDone("access-full", "There is no room for another user. Remove one first."),
-        CommandStatus.NotFound => UnknownSequence(NameIn(command)),
-        CommandStatus.Removed => Conflict(
-            "removed", $"The sequence '{NameIn(command)}' was removed. Create it to take ids again{GoingOn(result.First)}."),
-        CommandStatus.Exhausted when command is ReleaseCommand => Conflict("exhausted", $"Some sequence would be above {long.MaxValue} then. Nothing was released."),
-        CommandStatus.Restored => Conflict(
-            "restored",
-            $"The cluster was restored from a backup of {DateTimeOffset.FromUnixTimeMilliseconds(result.KeyExpiresMs):yyyy-MM-dd HH:mm:ss} UTC and has forgotten which ids of '{NameIn(command)}' were given since, and which keys were used: "
-            + (command is IssueCommand
-                ? $"find the last number of each period in use, and run 'ordo seq release --above {NameIn(command)}=NUMBER' with it as it is printed."
-                : $"find the last id in use, and run 'ordo seq release --above {NameIn(command)}=ID'.")),
-        CommandStatus.Differs when command is TopicCommand topic => Conflict("differs", $"The topic '{topic.Topic}' exists with other limits. Change them, or leave them out."),
-        CommandStatus.Differs when command is CreateRegisterCommand create => Conflict(
-            "differs", $"The sequence '{create.Name}' exists with another format, period, start or key retention; see 'ordo seq show {create.Name}'."),
-        CommandStatus.Differs when result.Form is { } form => Conflict("differs", $"The sequence '{NameIn(command)}' exists with a format, and gives numbers such as {form.TextOf(1)}."),
-        CommandStatus.Differs => Conflict(
-            "differs", $"The sequence '{NameIn(command)}' exists with start {result.Start}, step {result.Step} and a key retention of {result.KeyRetentionMs} ms."),
-        CommandStatus.Exhausted when command is NextCommand next => Exhausted(next, left: null),
-        CommandStatus.Exhausted => Conflict("exhausted", $"'{NameIn(command)}' cannot give that many numbers in this period."),
-        CommandStatus.KeyReused => new(
-            StatusCodes.Status422UnprocessableEntity, "key-reused", "This key was used for another request. Repeat that request as it was, or use a new key."),
-        CommandStatus.NumberReused => new(
-            StatusCodes.Status422UnprocessableEntity, "number-reused", "The session used this request number for another request. Repeat that request as it was, or count on."),
-        CommandStatus.KeysFull => Problem.NotDone("keys-full", "The table of keys is full. Retry when keys have expired, or without a key."),
-        CommandStatus.SequencesFull => Problem.NotDone("sequences-full", "There is no room for another sequence. Remove one first."),
-        CommandStatus.SessionUnknown when command is CloseSessionCommand close => new(
-            StatusCodes.Status404NotFound, "session-unknown", $"There is no session {close.Id}."),
-        CommandStatus.SessionUnknown => Conflict(
-            "session-unknown", "There is no such session: it was closed, or idle for 24 hours. Open another one."),
-        CommandStatus.SessionWindow => Conflict(
-            "session-window", $"A request number must be less than {SessionPlace.Window} above the lowest awaited one. Wait for earlier answers first."),
-        CommandStatus.AnswerDropped => Conflict(
-            "answer-dropped", "The client said before that it no longer waits for this request number, so its answer is gone."),
-        CommandStatus.SessionsFull => Problem.NotDone("sessions-full", "There is no room for another session. Close one, or retry when idle ones have ended."),
-        CommandStatus.AnswersFull => Problem.NotDone("answers-full", "There is no room for another answer. Retry when clients have raised their lowest awaited numbers."),
-        CommandStatus.LevelTooLow => Problem.NotDone("not-done", "The cluster does not know such requests yet. Retry after a moment."),
-        CommandStatus.TopicsFull => Problem.NotDone(
-            "topics-full", "There is no room left for topics, and no message that may go. Give a topic limits, remove one, or raise topics:maxBytes."),
-        CommandStatus.NoMessage when command is MoveReaderCommand move => new(
-            StatusCodes.Status404NotFound, "unknown-reader", $"The topic '{move.Topic}' has no reader '{move.Reader}'."),
-        CommandStatus.NoMessage => new(StatusCodes.Status404NotFound, "no-message", "There is no such message: it was let go, or not published yet."),
-        CommandStatus.CheckpointOld when command is SkipMessageCommand => Conflict(
-            "checkpoint-old", "A replica has applied this message: a checkpoint stands for it. Run a version that can apply it everywhere."),
-        CommandStatus.CheckpointOld => Conflict("checkpoint-old", "There is a newer checkpoint. Load that one."),
-        CommandStatus.CheckpointLost => Conflict("checkpoint-lost", "Another checkpoint was begun meanwhile. Save this one again if it is still needed."),
-        >= CommandStatus.NoRegister => OfRegister(result, NameIn(command), (command as VoidNumberCommand)?.Number ?? "", command),
-        _ => throw new InvalidOperationException($"No problem belongs to {result.Status}."),
-    };
+    public static Problem Of(in CommandResult result, Command command) =>
+        result.Status switch
+        {
+            CommandStatus.NotFound when command is TopicCommand topic => UnknownTopic(topic.Topic),
+            CommandStatus.NotFound when command is SetAccessCommand set => new(
+                StatusCodes.Status404NotFound,
+                "unknown-user",
+                $"There is no user '{set.Name}'."
+            ),
+            CommandStatus.NoAdmin => Conflict(
+                "no-admin",
+                "Nobody would be left who may do everything. Give somebody the right admin on everything first."
+            ),
+            CommandStatus.AccessFull => Problem.NotDone(
+                "access-full",
+                "There is no room for another user. Remove one first."
+            ),
+            CommandStatus.NotFound => UnknownSequence(NameIn(command)),
+            CommandStatus.Removed => Conflict(
+                "removed",
+                $"The sequence '{NameIn(command)}' was removed. Create it to take ids again{GoingOn(result.First)}."
+            ),
+            CommandStatus.Exhausted when command is ReleaseCommand => Conflict(
+                "exhausted",
+                $"Some sequence would be above {long.MaxValue} then. Nothing was released."
+            ),
+            CommandStatus.Restored => Conflict(
+                "restored",
+                $"The cluster was restored from a backup of {DateTimeOffset.FromUnixTimeMilliseconds(result.KeyExpiresMs):yyyy-MM-dd HH:mm:ss} UTC and has forgotten which ids of '{NameIn(command)}' were given since, and which keys were used: "
+                    + (
+                        command is IssueCommand
+                            ? $"find the last number of each period in use, and run 'ordo seq release --above {NameIn(command)}=NUMBER' with it as it is printed."
+                            : $"find the last id in use, and run 'ordo seq release --above {NameIn(command)}=ID'."
+                    )
+            ),
+            CommandStatus.Differs when command is TopicCommand topic => Conflict(
+                "differs",
+                $"The topic '{topic.Topic}' exists with other limits. Change them, or leave them out."
+            ),
+            CommandStatus.Differs when command is CreateRegisterCommand create => Conflict(
+                "differs",
+                $"The sequence '{create.Name}' exists with another format, period, start or key retention; see 'ordo seq show {create.Name}'."
+            ),
+            CommandStatus.Differs when result.Form is { } form => Conflict(
+                "differs",
+                $"The sequence '{NameIn(command)}' exists with a format, and gives numbers such as {form.TextOf(1)}."
+            ),
+            CommandStatus.Differs => Conflict(
+                "differs",
+                $"The sequence '{NameIn(command)}' exists with start {result.Start}, step {result.Step} and a key retention of {result.KeyRetentionMs} ms."
+            ),
+            CommandStatus.Exhausted when command is NextCommand next => Exhausted(next, left: null),
+            CommandStatus.Exhausted => Conflict(
+                "exhausted",
+                $"'{NameIn(command)}' cannot give that many numbers in this period."
+            ),
+            CommandStatus.KeyReused => new(
+                StatusCodes.Status422UnprocessableEntity,
+                "key-reused",
+                "This key was used for another request. Repeat that request as it was, or use a new key."
+            ),
+            CommandStatus.NumberReused => new(
+                StatusCodes.Status422UnprocessableEntity,
+                "number-reused",
+                "The session used this request number for another request. Repeat that request as it was, or count on."
+            ),
+            CommandStatus.KeysFull => Problem.NotDone(
+                "keys-full",
+                "The table of keys is full. Retry when keys have expired, or without a key."
+            ),
+            CommandStatus.SequencesFull => Problem.NotDone(
+                "sequences-full",
+                "There is no room for another sequence. Remove one first."
+            ),
+            CommandStatus.SessionUnknown when command is CloseSessionCommand close => new(
+                StatusCodes.Status404NotFound,
+                "session-unknown",
+                $"There is no session {close.Id}."
+            ),
+            CommandStatus.SessionUnknown => Conflict(
+                "session-unknown",
+                "There is no such session: it was closed, or idle for 24 hours. Open another one."
+            ),
+            CommandStatus.SessionWindow => Conflict(
+                "session-window",
+                $"A request number must be less than {SessionPlace.Window} above the lowest awaited one. Wait for earlier answers first."
+            ),
+            CommandStatus.AnswerDropped => Conflict(
+                "answer-dropped",
+                "The client said before that it no longer waits for this request number, so its answer is gone."
+            ),
+            CommandStatus.SessionsFull => Problem.NotDone(
+                "sessions-full",
+                "There is no room for another session. Close one, or retry when idle ones have ended."
+            ),
+            CommandStatus.AnswersFull => Problem.NotDone(
+                "answers-full",
+                "There is no room for another answer. Retry when clients have raised their lowest awaited numbers."
+            ),
+            CommandStatus.LevelTooLow => Problem.NotDone(
+                "not-done",
+                "The cluster does not know such requests yet. Retry after a moment."
+            ),
+            CommandStatus.TopicsFull => Problem.NotDone(
+                "topics-full",
+                "There is no room left for topics, and no message that may go. Give a topic limits, remove one, or raise topics:maxBytes."
+            ),
+            CommandStatus.NoMessage when command is MoveReaderCommand move => new(
+                StatusCodes.Status404NotFound,
+                "unknown-reader",
+                $"The topic '{move.Topic}' has no reader '{move.Reader}'."
+            ),
+            CommandStatus.NoMessage => new(
+                StatusCodes.Status404NotFound,
+                "no-message",
+                "There is no such message: it was let go, or not published yet."
+            ),
+            CommandStatus.CheckpointOld when command is SkipMessageCommand => Conflict(
+                "checkpoint-old",
+                "A replica has applied this message: a checkpoint stands for it. Run a version that can apply it everywhere."
+            ),
+            CommandStatus.CheckpointOld => Conflict("checkpoint-old", "There is a newer checkpoint. Load that one."),
+            CommandStatus.CheckpointLost => Conflict(
+                "checkpoint-lost",
+                "Another checkpoint was begun meanwhile. Save this one again if it is still needed."
+            ),
+            >= CommandStatus.NoRegister => OfRegister(
+                result,
+                NameIn(command),
+                (command as VoidNumberCommand)?.Number ?? "",
+                command
+            ),
+            _ => throw new InvalidOperationException($"No problem belongs to {result.Status}."),
+        };
 
     /// <param name="number">The number that was asked for; empty when none was.</param>
     /// <param name="command">Null for a read.</param>
-    public static Problem OfRegister(in CommandResult result, string name, string number, Command? command = null) => result.Status switch
-    {
-        CommandStatus.NotFound => UnknownSequence(name),
-        CommandStatus.NoRegister => Conflict("no-format", $"The sequence '{name}' has no format: it gives ids, which have neither texts nor dates. Ask without a date, or create another one with a format."),
-        CommandStatus.DateMissing => new(StatusCodes.Status400BadRequest, "date-missing", $"'{name}' gives numbers to documents: say what the document is dated, with date=2026-12-31, or with --date in 'ordo next'."),
-        CommandStatus.PeriodClosed => Conflict("period-closed", $"The period of this date was closed on {UnixTime.ToUtc(result.KeyExpiresMs):yyyy-MM-dd}. Date the document in an open one."),
-        CommandStatus.RegistersFull when command is ReleaseCommand => Conflict(
-            "registers-full", $"There is no room for a line for each number up to there. See that it is not mistyped; then archive what the register has: 'ordo seq register {name} --archive FILE'."),
-        CommandStatus.RegistersFull => Problem.NotDone(
-            "registers-full", $"The registers of all sequences hold {StateLimits.Standard.MaxNumbers} numbers together, which is all they can. Archive a large one: 'ordo seq register NAME --archive FILE'."),
-        CommandStatus.NumberVoid when command is VoidNumberCommand => Conflict("void", $"{result.Form!.TextOf(result.First)} is void already, since {UnixTime.ToUtc(result.KeyExpiresMs):yyyy-MM-dd}."),
-        CommandStatus.NumberVoid => Conflict("void", $"This request got {Given(result)} void by now. If there is a document after all, ask for another number under a new key."),
-        CommandStatus.NoNumber when command is ReleaseCommand => new(
-            StatusCodes.Status400BadRequest, "no-number", $"'{name}' has a format: say the last number in use as it is printed, such as INV-2026-00017; one of each period that is in use."),
-        CommandStatus.NoNumber => new(StatusCodes.Status404NotFound, "no-number", $"'{name}' has given no number {Quoted.Text(number)}."),
-        CommandStatus.NumberAmbiguous => Conflict("ambiguous", $"Several periods of '{name}' have given a {number}. Say the number as it is printed."),
-        CommandStatus.NumberArchived => Conflict("archived", $"{Quoted.Text(number)} is archived: note in the archive what became of it."),
-        CommandStatus.NoPeriod => new(StatusCodes.Status404NotFound, "no-period", $"'{name}' has no such period; see 'ordo seq show {name}'."),
-        CommandStatus.RegisterKept => Conflict("register-kept", $"The register of '{name}' has numbers that are not archived. Archive them first: 'ordo seq register {name} --archive FILE'."),
-        CommandStatus.RegisterChanged => Conflict("register-changed", "The register has changed since it was read. Archive it again."),
-        CommandStatus.BadFormat => new(
-            StatusCodes.Status400BadRequest, "invalid", "A format has {id} once, and what tells its periods apart: {yyyy} for years, {MM} as well for months, {dd} as well for days; such as INV-{yyyy}-{id:00000}."),
-        CommandStatus.FormatsClash => Conflict("formats-clash", $"With this format two numbers of '{name}' could have the same text. Take one that differs more, in its letters for instance."),
-        CommandStatus.FormatStays => Conflict("format-stays", $"A format changes from the next period on, and the numbers of '{name}' never start again."),
-        _ => throw new InvalidOperationException($"No problem belongs to {result.Status}."),
-    };
+    public static Problem OfRegister(in CommandResult result, string name, string number, Command? command = null) =>
+        result.Status switch
+        {
+            CommandStatus.NotFound => UnknownSequence(name),
+            CommandStatus.NoRegister => Conflict(
+                "no-format",
+                $"The sequence '{name}' has no format: it gives ids, which have neither texts nor dates. Ask without a date, or create another one with a format."
+            ),
+            CommandStatus.DateMissing => new(
+                StatusCodes.Status400BadRequest,
+                "date-missing",
+                $"'{name}' gives numbers to documents: say what the document is dated, with date=2026-12-31, or with --date in 'ordo next'."
+            ),
+            CommandStatus.PeriodClosed => Conflict(
+                "period-closed",
+                $"The period of this date was closed on {UnixTime.ToUtc(result.KeyExpiresMs):yyyy-MM-dd}. Date the document in an open one."
+            ),
+            CommandStatus.RegistersFull when command is ReleaseCommand => Conflict(
+                "registers-full",
+                $"There is no room for a line for each number up to there. See that it is not mistyped; then archive what the register has: 'ordo seq register {name} --archive FILE'."
+            ),
+            CommandStatus.RegistersFull => Problem.NotDone(
+                "registers-full",
+                $"The registers of all sequences hold {StateLimits.Standard.MaxNumbers} numbers together, which is all they can. Archive a large one: 'ordo seq register NAME --archive FILE'."
+            ),
+            CommandStatus.NumberVoid when command is VoidNumberCommand => Conflict(
+                "void",
+                $"{result.Form!.TextOf(result.First)} is void already, since {UnixTime.ToUtc(result.KeyExpiresMs):yyyy-MM-dd}."
+            ),
+            CommandStatus.NumberVoid => Conflict(
+                "void",
+                $"This request got {Given(result)} void by now. If there is a document after all, ask for another number under a new key."
+            ),
+            CommandStatus.NoNumber when command is ReleaseCommand => new(
+                StatusCodes.Status400BadRequest,
+                "no-number",
+                $"'{name}' has a format: say the last number in use as it is printed, such as INV-2026-00017; one of each period that is in use."
+            ),
+            CommandStatus.NoNumber => new(
+                StatusCodes.Status404NotFound,
+                "no-number",
+                $"'{name}' has given no number {Quoted.Text(number)}."
+            ),
+            CommandStatus.NumberAmbiguous => Conflict(
+                "ambiguous",
+                $"Several periods of '{name}' have given a {number}. Say the number as it is printed."
+            ),
+            CommandStatus.NumberArchived => Conflict(
+                "archived",
+                $"{Quoted.Text(number)} is archived: note in the archive what became of it."
+            ),
+            CommandStatus.NoPeriod => new(
+                StatusCodes.Status404NotFound,
+                "no-period",
+                $"'{name}' has no such period; see 'ordo seq show {name}'."
+            ),
+            CommandStatus.RegisterKept => Conflict(
+                "register-kept",
+                $"The register of '{name}' has numbers that are not archived. Archive them first: 'ordo seq register {name} --archive FILE'."
+            ),
+            CommandStatus.RegisterChanged => Conflict(
+                "register-changed",
+                "The register has changed since it was read. Archive it again."
+            ),
+            CommandStatus.BadFormat => new(
+                StatusCodes.Status400BadRequest,
+                "invalid",
+                "A format has {id} once, and what tells its periods apart: {yyyy} for years, {MM} as well for months, {dd} as well for days; such as INV-{yyyy}-{id:00000}."
+            ),
+            CommandStatus.FormatsClash => Conflict(
+                "formats-clash",
+                $"With this format two numbers of '{name}' could have the same text. Take one that differs more, in its letters for instance."
+            ),
+            CommandStatus.FormatStays => Conflict(
+                "format-stays",
+                $"A format changes from the next period on, and the numbers of '{name}' never start again."
+            ),
+            _ => throw new InvalidOperationException($"No problem belongs to {result.Status}."),
+        };
 
-    private static string Given(in CommandResult result) => result.Form is not { } form ? "a number that is"
+    private static string Given(in CommandResult result) =>
+        result.Form is not { } form ? "a number that is"
         : result.Last == result.First ? $"{form.TextOf(result.First)}, which is"
         : $"{form.TextOf(result.First)} to {form.TextOf(result.Last)}, some of which are";
 
-    /// <summary>A sequence is at its end; what is left is not told of a repeated answer, as it may be enough by now.</summary>
-    public static Problem Exhausted(NextCommand next, long? left) => Conflict(
-        "exhausted",
-        $"The sequence '{next.Name}' cannot give {Ids(next.Count)} up to {long.MaxValue}{(left < next.Count ? $": {Ids(left.Value)} left" : "")}.");
+    /// <summary>
+    /// A sequence is at its end; what is left is not told of a repeated answer, as it may be enough by now.
+    /// </summary>
+    public static Problem Exhausted(NextCommand next, long? left) =>
+        Conflict(
+            "exhausted",
+            $"The sequence '{next.Name}' cannot give {Ids(next.Count)} up to {long.MaxValue}{(left < next.Count ? $": {Ids(left.Value)} left" : "")}."
+        );
 
-    public static Problem UnknownSequence(string name) => new(StatusCodes.Status404NotFound, "unknown-sequence", $"There is no sequence '{name}'.");
+    public static Problem UnknownSequence(string name) =>
+        new(StatusCodes.Status404NotFound, "unknown-sequence", $"There is no sequence '{name}'.");
 
-    public static Problem HistoryGone(TopicPage page, string topic) => new(
-        StatusCodes.Status410Gone,
-        "history-gone",
-        page.Checkpoint > 0
-            ? $"These messages of the topic '{topic}' are gone. Load the checkpoint of offset {page.Checkpoint}, and go on from {page.Next.Next}."
-            : $"These messages of the topic '{topic}' are gone. Go on from {page.Next.Next}.");
+    public static Problem HistoryGone(TopicPage page, string topic) =>
+        new(
+            StatusCodes.Status410Gone,
+            "history-gone",
+            page.Checkpoint > 0
+                ? $"These messages of the topic '{topic}' are gone. Load the checkpoint of offset {page.Checkpoint}, and go on from {page.Next.Next}."
+                : $"These messages of the topic '{topic}' are gone. Go on from {page.Next.Next}."
+        );
 
-    public static Problem UnknownTopic(string name) => new(StatusCodes.Status404NotFound, "unknown-topic", $"There is no topic '{name}'.");
+    public static Problem UnknownTopic(string name) =>
+        new(StatusCodes.Status404NotFound, "unknown-topic", $"There is no topic '{name}'.");
 
     // A sequence that was at its end has no next id.
-    private static string GoingOn(long next) => next == long.MaxValue ? "" : $": with start {next} and the step it had, to go on where it ended";
+    private static string GoingOn(long next) =>
+        next == long.MaxValue ? "" : $": with start {next} and the step it had, to go on where it ended";
 
     private static string Ids(long count) => count == 1 ? "1 id" : $"{count} ids";
 
-    private static string NameIn(Command command) => command switch
-    {
-        NextCommand next => next.Name,
-        CreateSequenceCommand create => create.Name,
-        RemoveSequenceCommand remove => remove.Name,
-        SetKeyRetentionCommand set => set.Name,
-        RegisterCommand register => register.Name,
-        ReleaseCommand release => release.Name,
-        _ => "",
-    };
+    private static string NameIn(Command command) =>
+        command switch
+        {
+            NextCommand next => next.Name,
+            CreateSequenceCommand create => create.Name,
+            RemoveSequenceCommand remove => remove.Name,
+            SetKeyRetentionCommand set => set.Name,
+            RegisterCommand register => register.Name,
+            ReleaseCommand release => release.Name,
+            _ => "",
+        };
 
     private static Problem Conflict(string code, string detail) => new(StatusCodes.Status409Conflict, code, detail);
 }

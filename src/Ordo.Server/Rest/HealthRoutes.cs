@@ -11,13 +11,27 @@ internal sealed class HealthRoutes(MemberFace face)
 {
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/health/live", AnswerLiveAsync).IsOpen().As(
-            AnswerLiveAsync, "health", "isLive", "Whether the process answers.", Describe.Answers(200, "It does.", Schemas.Health));
-        routes.MapGet("/health/ready", AnswerReadyAsync).IsOpen().As(
-            AnswerReadyAsync, "health", "isReady",
-            "Whether this member takes requests: it knows a leader and passes a barrier within an election time-out.",
-            Describe.Answers(200, "It does.", Schemas.Health),
-            Describe.Refuses(503));
+        routes
+            .MapGet("/health/live", AnswerLiveAsync)
+            .IsOpen()
+            .As(
+                AnswerLiveAsync,
+                "health",
+                "isLive",
+                "Whether the process answers.",
+                Describe.Answers(200, "It does.", Schemas.Health)
+            );
+        routes
+            .MapGet("/health/ready", AnswerReadyAsync)
+            .IsOpen()
+            .As(
+                AnswerReadyAsync,
+                "health",
+                "isReady",
+                "Whether this member takes requests: it knows a leader and passes a barrier within an election time-out.",
+                Describe.Answers(200, "It does.", Schemas.Health),
+                Describe.Refuses(503)
+            );
     }
 
     private Task AnswerLiveAsync(HttpContext context) => SayAsync(context, "live");

@@ -12,9 +12,12 @@ internal static class Json
     // Answers are no HTML: quotes and plus signs stay as they are.
     public static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static void Write(HttpResponse response, Action<Utf8JsonWriter> members) => Write(response, ContentType, members);
+    public static void Write(HttpResponse response, Action<Utf8JsonWriter> members) =>
+        Write(response, ContentType, members);
 
-    /// <summary>The answer stays in the response's buffer until the request ends, so that its length can be told before it.</summary>
+    /// <summary>
+    /// The answer stays in the response's buffer until the request ends, so that its length can be told before it.
+    /// </summary>
     public static void Write(HttpResponse response, string contentType, Action<Utf8JsonWriter> members)
     {
         response.ContentType = contentType;

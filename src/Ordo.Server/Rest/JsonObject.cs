@@ -3,7 +3,9 @@ using System.Text.Json;
 
 namespace Ordo.Server.Rest;
 
-/// <summary>Reads one JSON object whose members are known: each at most once, none else, and nothing behind it.</summary>
+/// <summary>
+/// Reads one JSON object whose members are known: each at most once, none else, and nothing behind it.
+/// </summary>
 internal static class JsonObject
 {
     /// <summary>Takes the value of a member; false when it is of the wrong kind.</summary>
@@ -55,7 +57,9 @@ internal static class JsonObject
         return isWhole;
     }
 
-    /// <summary>Reads a whole number; one too large for any field counts as −1, since that field's own limits say it better.</summary>
+    /// <summary>
+    /// Reads a whole number; one too large for any field counts as −1, since that field's own limits say it better.
+    /// </summary>
     public static bool TryWhole(in Utf8JsonReader reader, out long number)
     {
         number = -1;

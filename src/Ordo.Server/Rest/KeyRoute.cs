@@ -13,14 +13,20 @@ internal sealed class KeyRoute(MemberFace face)
     private const int SegmentsBeforeKey = 5; // Of its path, the empty one before the first slash included.
 
     // A key may hold slashes, which stand in the path as they are or as %2F.
-    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/v1/sequences/{name}/keys/{**key}", ShowAsync).As(
-        ShowAsync, "sequences", "showKey",
-        "What a key got.",
-        Describe.InPath("name", Schemas.Name, "The sequence."),
-        Describe.InPath("key", Schemas.Key, "The key, percent-encoded."),
-        Describe.InReadLevel(),
-        Describe.Answers(200, "The ids that were given under the key.", Schemas.KeptKey),
-        Describe.Refuses(400, 404, 503));
+    public void Map(IEndpointRouteBuilder routes) =>
+        routes
+            .MapGet("/v1/sequences/{name}/keys/{**key}", ShowAsync)
+            .As(
+                ShowAsync,
+                "sequences",
+                "showKey",
+                "What a key got.",
+                Describe.InPath("name", Schemas.Name, "The sequence."),
+                Describe.InPath("key", Schemas.Key, "The key, percent-encoded."),
+                Describe.InReadLevel(),
+                Describe.Answers(200, "The ids that were given under the key.", Schemas.KeptKey),
+                Describe.Refuses(400, 404, 503)
+            );
 
     private async Task ShowAsync(HttpContext context)
     {
@@ -36,15 +42,22 @@ internal sealed class KeyRoute(MemberFace face)
             return;
         }
 
-        var kept = await face.ReadAsync(
-            context, state => new Kept(state.Sequences.TryGet(name, out _), state.Sequences.TryGetKey(name, key, state.TimeMs, out var got), got));
+        var kept = await face.ReadAsync(context, state => new Kept(
+            state.Sequences.TryGet(name, out _),
+            state.Sequences.TryGetKey(name, key, state.TimeMs, out var got),
+            got
+        ));
         if (kept is { HasSequence: false })
         {
             CommandProblem.UnknownSequence(name).Write(context.Response);
         }
         else if (kept is { HasKey: false })
         {
-            new Problem(StatusCodes.Status404NotFound, "unknown-key", $"The sequence '{name}' holds no key '{key}'.").Write(context.Response);
+            new Problem(
+                StatusCodes.Status404NotFound,
+                "unknown-key",
+                $"The sequence '{name}' holds no key '{key}'."
+            ).Write(context.Response);
         }
         else if (kept is not null)
         {
@@ -72,7 +85,8 @@ internal sealed class KeyRoute(MemberFace face)
         var path = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?', 2)[0];
         var segments = path.Split('/', SegmentsBeforeKey + 1);
         var key = segments.Length > SegmentsBeforeKey ? Uri.UnescapeDataString(segments[SegmentsBeforeKey]) : "";
-        // A path that is not spelled as it is routed (with dot segments, for instance) has another key here: then there is none.
+        // A path that is not spelled as it is routed (with dot segments, for instance) has another key here: then there
+        // is none.
         return WithSlashes(key) == WithSlashes((string?)context.Request.RouteValues["key"]) ? key : "";
     }
 

@@ -6,7 +6,9 @@ using Ordo.State;
 
 namespace Ordo.Server.Rest;
 
-/// <summary>What every resource of the REST face does with the member: submit, read, and say why there is no result.</summary>
+/// <summary>
+/// What every resource of the REST face does with the member: submit, read, and say why there is no result.
+/// </summary>
 internal sealed class MemberFace(MemberHost host, TimeSpan deadline, int maxBodyBytes)
 {
     private const string ReadHeader = "Ordo-Read"; // Of an answer to a read: at which level it was made.
@@ -33,7 +35,10 @@ internal sealed class MemberFace(MemberHost host, TimeSpan deadline, int maxBody
             return null;
         }
 
-        if (!tryRead(name, json, out var command, out var problem) || !SessionHeaders.TryRead(context.Request.Headers, out var session, out problem))
+        if (
+            !tryRead(name, json, out var command, out var problem)
+            || !SessionHeaders.TryRead(context.Request.Headers, out var session, out problem)
+        )
         {
             problem.Write(context.Response);
             return null;
@@ -79,9 +84,10 @@ internal sealed class MemberFace(MemberHost host, TimeSpan deadline, int maxBody
 
         if (outcome.Result.Status != CommandStatus.Ok)
         {
-            var problem = outcome.Result.Status == CommandStatus.Exhausted && command is NextCommand next
-                ? CommandProblem.Exhausted(next, await LeftAsync(next.Name))
-                : CommandProblem.Of(outcome.Result, command);
+            var problem =
+                outcome.Result.Status == CommandStatus.Exhausted && command is NextCommand next
+                    ? CommandProblem.Exhausted(next, await LeftAsync(next.Name))
+                    : CommandProblem.Of(outcome.Result, command);
             problem.Write(context.Response);
             return null;
         }
@@ -89,7 +95,9 @@ internal sealed class MemberFace(MemberHost host, TimeSpan deadline, int maxBody
         return outcome.Result;
     }
 
-    /// <summary>Reads the state at the level of <c>?read=</c>; null when nothing was read, and then the problem is written.</summary>
+    /// <summary>
+    /// Reads the state at the level of <c>?read=</c>; null when nothing was read, and then the problem is written.
+    /// </summary>
     public async Task<T?> ReadAsync<T>(HttpContext context, Func<OrdoState, T> read)
         where T : class
     {
@@ -121,7 +129,9 @@ internal sealed class MemberFace(MemberHost host, TimeSpan deadline, int maxBody
         return outcome.Value;
     }
 
-    /// <summary>Reads on for an answer that has begun; null when it reads no more, and then the answer is cut off.</summary>
+    /// <summary>
+    /// Reads on for an answer that has begun; null when it reads no more, and then the answer is cut off.
+    /// </summary>
     public async Task<T?> ReadOnAsync<T>(HttpContext context, Func<OrdoState, T> read)
         where T : class
     {
@@ -138,20 +148,30 @@ internal sealed class MemberFace(MemberHost host, TimeSpan deadline, int maxBody
     /// <summary>How many ids a sequence can still give, as far as this member knows.</summary>
     private async Task<long?> LeftAsync(string name)
     {
-        var outcome = await Host.ReadAsync(state => state.Sequences.TryGet(name, out var sequence) ? Left(sequence) : (long?)null, local: true, Deadline);
+        var outcome = await Host.ReadAsync(
+            state => state.Sequences.TryGet(name, out var sequence) ? Left(sequence) : (long?)null,
+            local: true,
+            Deadline
+        );
         return outcome.Failure is null ? outcome.Value : null;
     }
 
-    private static long Left(in SequenceView sequence) => (long)(((Int128)long.MaxValue - sequence.Last) / sequence.Step);
+    private static long Left(in SequenceView sequence) =>
+        (long)(((Int128)long.MaxValue - sequence.Last) / sequence.Step);
 
-    /// <summary>Not done is 503, unknown is 504 (docs/GUARANTEES.md), and what cannot be as things are is 409.</summary>
-    public static Problem Of(in Failure failure) => failure.Kind switch
-    {
-        FailureKind.NotDone => Problem.NotDone("not-done", failure.Reason),
-        FailureKind.Refused => new Problem(StatusCodes.Status409Conflict, "refused", failure.Reason),
-        _ => new Problem(StatusCodes.Status504GatewayTimeout, "unknown", failure.Reason),
-    };
+    /// <summary>
+    /// Not done is 503, unknown is 504 (docs/GUARANTEES.md), and what cannot be as things are is 409.
+    /// </summary>
+    public static Problem Of(in Failure failure) =>
+        failure.Kind switch
+        {
+            FailureKind.NotDone => Problem.NotDone("not-done", failure.Reason),
+            FailureKind.Refused => new Problem(StatusCodes.Status409Conflict, "refused", failure.Reason),
+            _ => new Problem(StatusCodes.Status504GatewayTimeout, "unknown", failure.Reason),
+        };
 }
 
-/// <summary>Reads the command that a body says of what is named; false when it says none, and then there is a problem.</summary>
+/// <summary>
+/// Reads the command that a body says of what is named; false when it says none, and then there is a problem.
+/// </summary>
 internal delegate bool BodyReader<T>(string name, ReadOnlySequence<byte> json, out T command, out Problem problem);

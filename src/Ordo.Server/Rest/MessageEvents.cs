@@ -7,15 +7,21 @@ using Ordo.State;
 
 namespace Ordo.Server.Rest;
 
-/// <summary>Sends the messages of a topic as they come, as server-sent events (the HTML standard, section 9.2).</summary>
-/// <remarks>An event's id names the topic too: who comes back with it to another topic of the same name is told so.</remarks>
+/// <summary>
+/// Sends the messages of a topic as they come, as server-sent events (the HTML standard, section 9.2).
+/// </summary>
+/// <remarks>
+/// An event's id names the topic too: who comes back with it to another topic of the same name is told so.
+/// </remarks>
 internal sealed class MessageEvents(MemberFace face, TimeProvider time, CancellationToken stopping)
 {
     public const string ContentType = "text/event-stream";
 
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(15); // What the standard advises for the sake of boxes on the way.
 
-    /// <summary>Goes on until the reader or the member leaves, the topic is removed, or messages are gone before they were read.</summary>
+    /// <summary>
+    /// Goes on until the reader or the member leaves, the topic is removed, or messages are gone before they were read.
+    /// </summary>
     public async Task SendAsync(HttpContext context, string topic, TopicPlace from)
     {
         context.Response.ContentType = ContentType;
@@ -52,7 +58,11 @@ internal sealed class MessageEvents(MemberFace face, TimeProvider time, Cancella
                 continue;
             }
 
-            if ((await next).Value is not { } page || AccessGate.Refuse(context, Right.Read, reader.Topic) is not null || !Write(context.Response.BodyWriter, page))
+            if (
+                (await next).Value is not { } page
+                || AccessGate.Refuse(context, Right.Read, reader.Topic) is not null
+                || !Write(context.Response.BodyWriter, page)
+            )
             {
                 return;
             }

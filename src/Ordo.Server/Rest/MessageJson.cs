@@ -7,7 +7,12 @@ namespace Ordo.Server.Rest;
 /// <summary>A message as JSON: its data as text if it is some, else in base64.</summary>
 internal static class MessageJson
 {
-    private static readonly string[] TextualTypes = ["application/json", "application/xml", "application/x-www-form-urlencoded"]; // The last one is what curl says.
+    private static readonly string[] TextualTypes =
+    [
+        "application/json",
+        "application/xml",
+        "application/x-www-form-urlencoded",
+    ]; // The last one is what curl says.
 
     public static void Write(Utf8JsonWriter writer, in StoredMessage message)
     {

@@ -6,7 +6,9 @@ using Ordo.State;
 namespace Ordo.Server.Rest;
 
 /// <summary>What a reader of messages asks for.</summary>
-/// <param name="From">Where it goes on; offset 0 for its kept place, or else for the first message that is kept.</param>
+/// <param name="From">
+/// Where it goes on; offset 0 for its kept place, or else for the first message that is kept.
+/// </param>
 /// <param name="Reader">The name under which its place is kept; null for none.</param>
 /// <param name="Wait">How long it waits for a message that is not there yet.</param>
 internal sealed record MessageQuery(string Topic, TopicPlace From, string? Reader, int Limit, TimeSpan Wait)
@@ -26,11 +28,17 @@ internal sealed record MessageQuery(string Topic, TopicPlace From, string? Reade
         var place = default(TopicPlace);
         var (limit, waitMs) = (0, 0);
         var reader = given["as"].Count == 0 ? null : given["as"].ToString();
-        var wrong = !TryOffset(given["from"], ref place) ? $"from is {Quoted.Text(given["from"])}; allowed: an offset, a whole number from 1 to {long.MaxValue}."
-            : !TryEventId(last, ref place) ? $"{LastEventHeader} is {Quoted.Text(last)}; allowed: the id of an event of this topic."
-            : !NamedList<TopicView>.TryLimit(given["limit"], out limit) ? $"limit is {Quoted.Text(given["limit"])}; allowed: a whole number from 1 to {long.MaxValue}."
-            : !TryWait(given["wait"], out waitMs) ? $"wait is {Quoted.Text(given["wait"])}; allowed: a time such as 500ms, 30s or 2m, up to 5m."
-            : reader is null ? null : TopicRules.CheckReader(reader);
+        var wrong =
+            !TryOffset(given["from"], ref place)
+                ? $"from is {Quoted.Text(given["from"])}; allowed: an offset, a whole number from 1 to {long.MaxValue}."
+            : !TryEventId(last, ref place)
+                ? $"{LastEventHeader} is {Quoted.Text(last)}; allowed: the id of an event of this topic."
+            : !NamedList<TopicView>.TryLimit(given["limit"], out limit)
+                ? $"limit is {Quoted.Text(given["limit"])}; allowed: a whole number from 1 to {long.MaxValue}."
+            : !TryWait(given["wait"], out waitMs)
+                ? $"wait is {Quoted.Text(given["wait"])}; allowed: a time such as 500ms, 30s or 2m, up to 5m."
+            : reader is null ? null
+            : TopicRules.CheckReader(reader);
         problem = wrong is null ? default : Problem.Invalid(wrong);
         query = new MessageQuery(topic, place, reader, limit, TimeSpan.FromMilliseconds(waitMs));
         return wrong is null;
@@ -44,7 +52,9 @@ internal sealed record MessageQuery(string Topic, TopicPlace From, string? Reade
         return isGood;
     }
 
-    /// <summary>Goes on behind the last event, whatever the address says: who opens a stream again sends it as it was.</summary>
+    /// <summary>
+    /// Goes on behind the last event, whatever the address says: who opens a stream again sends it as it was.
+    /// </summary>
     private static bool TryEventId(StringValues text, ref TopicPlace place)
     {
         if (text.Count == 0)
@@ -53,7 +63,13 @@ internal sealed record MessageQuery(string Topic, TopicPlace From, string? Reade
         }
 
         var parts = text.ToString().Split('-');
-        if (parts.Length != 2 || !TryNumber(parts[0], out var topic) || topic == 0 || !TryNumber(parts[1], out var offset) || offset == long.MaxValue)
+        if (
+            parts.Length != 2
+            || !TryNumber(parts[0], out var topic)
+            || topic == 0
+            || !TryNumber(parts[1], out var offset)
+            || offset == long.MaxValue
+        )
         {
             return false;
         }
@@ -76,5 +92,6 @@ internal sealed record MessageQuery(string Topic, TopicPlace From, string? Reade
         return true;
     }
 
-    private static bool TryNumber(string? text, out long number) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
+    private static bool TryNumber(string? text, out long number) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
 }

@@ -17,40 +17,96 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
     public void Map(IEndpointRouteBuilder routes)
     {
         var name = Describe.InPath("name", Schemas.Name, "The topic.");
-        routes.MapPost("/v1/topics/{name}/messages", PublishAsync).NeedsRight(Right.Take).WithMetadata(RequestBody.OwnLimit).As(
-            PublishAsync, "topics", "publishMessage",
-            $"Publishes a message: the body as it is, at most {TopicRules.MaxMessageBytes} bytes. Its type is kept with it.",
-            name,
-            Describe.InQuery("create", Schemas.Flag(true), "Whether an unknown topic is created, without limits."),
-            Describe.InQuery("lines", Schemas.Flag(false), $"Whether each line of the body is a message of its own, {TopicRules.MaxBatch} at most; all are published in a row, or none."),
-            Describe.InHeader(DeclaredParameters.KeyHeader, Schemas.Key, "With a key, the same request is executed once and answered the same until the key expires."),
-            Describe.InSession(),
-            Describe.Body("*/*", Schemas.Bytes),
-            Describe.Answers(200, "The offset of the message; of the first one when there are several.", Schemas.Publication),
-            Describe.Refuses(400, 404, 409, 413, 422, 503, 504));
-        routes.MapGet("/v1/topics/{name}/messages", ReadAsync).As(
-            ReadAsync, "topics", "readMessages",
-            "Reads messages from an offset on, waits for them, or follows them as server-sent events.",
-            name,
-            Describe.InQuery("from", Schemas.Positive, "The offset to begin with. Without it: the kept place of the reader, or the first message that is kept."),
-            Describe.InQuery("limit", Schemas.Positive, $"At most so many. No page has more than {TopicTable.PageMessages} messages, nor many more bytes than 256 KiB."),
-            Describe.InQuery("wait", Schemas.Text, "How long to wait when there is no message yet, such as 500ms, 30s or 5m, which is the most."),
-            Describe.InQuery("as", Schemas.Name, "The name of the reader. With from, its place is kept first: everything before is done."),
-            Describe.InReadLevel(),
-            Describe.InHeader(MessageQuery.LastEventHeader, Schemas.Text, "The id of an event: goes on behind it, whatever from says."),
-            Describe.Answers(200, "The messages, and where to go on; none when the offset is not there yet.", Schemas.MessagePage),
-            Describe.OrAs(
-                200, MessageEvents.ContentType, Schemas.Text,
-                "With Accept: text/event-stream, each message is an event when it comes. When messages are gone, an event history-gone tells where to go on, and is the last one."),
-            Describe.Refuses(400, 404, 409, 410, 503, 504));
-        routes.MapPost("/v1/topics/{name}/messages/{offset}/skip", SkipAsync).As(
-            SkipAsync, "topics", "skipMessage",
-            "Has replicas leave out a message that they cannot apply.",
-            name,
-            Describe.InPath("offset", Schemas.Positive, "The message."),
-            Describe.InSession(),
-            Describe.Answers(204, "Replicas go on behind it."),
-            Describe.Refuses(400, 404, 409, 413, 415, 503, 504));
+        routes
+            .MapPost("/v1/topics/{name}/messages", PublishAsync)
+            .NeedsRight(Right.Take)
+            .WithMetadata(RequestBody.OwnLimit)
+            .As(
+                PublishAsync,
+                "topics",
+                "publishMessage",
+                $"Publishes a message: the body as it is, at most {TopicRules.MaxMessageBytes} bytes. Its type is kept with it.",
+                name,
+                Describe.InQuery("create", Schemas.Flag(true), "Whether an unknown topic is created, without limits."),
+                Describe.InQuery(
+                    "lines",
+                    Schemas.Flag(false),
+                    $"Whether each line of the body is a message of its own, {TopicRules.MaxBatch} at most; all are published in a row, or none."
+                ),
+                Describe.InHeader(
+                    DeclaredParameters.KeyHeader,
+                    Schemas.Key,
+                    "With a key, the same request is executed once and answered the same until the key expires."
+                ),
+                Describe.InSession(),
+                Describe.Body("*/*", Schemas.Bytes),
+                Describe.Answers(
+                    200,
+                    "The offset of the message; of the first one when there are several.",
+                    Schemas.Publication
+                ),
+                Describe.Refuses(400, 404, 409, 413, 422, 503, 504)
+            );
+        routes
+            .MapGet("/v1/topics/{name}/messages", ReadAsync)
+            .As(
+                ReadAsync,
+                "topics",
+                "readMessages",
+                "Reads messages from an offset on, waits for them, or follows them as server-sent events.",
+                name,
+                Describe.InQuery(
+                    "from",
+                    Schemas.Positive,
+                    "The offset to begin with. Without it: the kept place of the reader, or the first message that is kept."
+                ),
+                Describe.InQuery(
+                    "limit",
+                    Schemas.Positive,
+                    $"At most so many. No page has more than {TopicTable.PageMessages} messages, nor many more bytes than 256 KiB."
+                ),
+                Describe.InQuery(
+                    "wait",
+                    Schemas.Text,
+                    "How long to wait when there is no message yet, such as 500ms, 30s or 5m, which is the most."
+                ),
+                Describe.InQuery(
+                    "as",
+                    Schemas.Name,
+                    "The name of the reader. With from, its place is kept first: everything before is done."
+                ),
+                Describe.InReadLevel(),
+                Describe.InHeader(
+                    MessageQuery.LastEventHeader,
+                    Schemas.Text,
+                    "The id of an event: goes on behind it, whatever from says."
+                ),
+                Describe.Answers(
+                    200,
+                    "The messages, and where to go on; none when the offset is not there yet.",
+                    Schemas.MessagePage
+                ),
+                Describe.OrAs(
+                    200,
+                    MessageEvents.ContentType,
+                    Schemas.Text,
+                    "With Accept: text/event-stream, each message is an event when it comes. When messages are gone, an event history-gone tells where to go on, and is the last one."
+                ),
+                Describe.Refuses(400, 404, 409, 410, 503, 504)
+            );
+        routes
+            .MapPost("/v1/topics/{name}/messages/{offset}/skip", SkipAsync)
+            .As(
+                SkipAsync,
+                "topics",
+                "skipMessage",
+                "Has replicas leave out a message that they cannot apply.",
+                name,
+                Describe.InPath("offset", Schemas.Positive, "The message."),
+                Describe.InSession(),
+                Describe.Answers(204, "Replicas go on behind it."),
+                Describe.Refuses(400, 404, 409, 413, 415, 503, 504)
+            );
     }
 
     private async Task PublishAsync(HttpContext context)
@@ -83,7 +139,14 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
         }
     }
 
-    private static bool TryParse(HttpRequest request, string name, ReadOnlySequence<byte> body, out PublishCommand command, out SessionPlace? session, out Problem problem)
+    private static bool TryParse(
+        HttpRequest request,
+        string name,
+        ReadOnlySequence<byte> body,
+        out PublishCommand command,
+        out SessionPlace? session,
+        out Problem problem
+    )
     {
         command = null!;
         if (!SessionHeaders.TryRead(request.Headers, out session, out problem))
@@ -92,7 +155,8 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
         }
 
         var (create, isLines) = (true, false);
-        var mistyped = !NextRoute.TryFlag(request.Query["create"], fallback: true, out create) ? "create"
+        var mistyped =
+            !NextRoute.TryFlag(request.Query["create"], fallback: true, out create) ? "create"
             : !NextRoute.TryFlag(request.Query["lines"], fallback: false, out isLines) ? "lines"
             : null;
         if (mistyped is not null)
@@ -101,8 +165,17 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
             return false;
         }
 
-        var (data, type, keys) = (body.ToArray(), request.ContentType ?? "", request.Headers[DeclaredParameters.KeyHeader]);
-        command = new PublishCommand(name, isLines ? MessageLines.Of(data, type) : [new MessageContent(data, type)], create, keys.Count == 0 ? null : keys.ToString());
+        var (data, type, keys) = (
+            body.ToArray(),
+            request.ContentType ?? "",
+            request.Headers[DeclaredParameters.KeyHeader]
+        );
+        command = new PublishCommand(
+            name,
+            isLines ? MessageLines.Of(data, type) : [new MessageContent(data, type)],
+            create,
+            keys.Count == 0 ? null : keys.ToString()
+        );
         var wrong = keys.Count > 1 ? $"{DeclaredParameters.KeyHeader} must be given once." : command.Check();
         problem = wrong is null ? default : Problem.Invalid(wrong);
         return wrong is null;
@@ -119,9 +192,17 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
         {
             problem.Write(context.Response);
         }
-        else if (await face.ReadAsync(context, state => Find(state, query)) is { } found && await KeepPlaceAsync(context, query, found))
+        else if (
+            await face.ReadAsync(context, state => Find(state, query)) is { } found
+            && await KeepPlaceAsync(context, query, found)
+        )
         {
-            if (found.Page is not { Kind: TopicPageKind.Unknown } && context.Request.Headers.Accept.ToString().Contains(MessageEvents.ContentType, StringComparison.OrdinalIgnoreCase))
+            if (
+                found.Page is not { Kind: TopicPageKind.Unknown }
+                && context
+                    .Request.Headers.Accept.ToString()
+                    .Contains(MessageEvents.ContentType, StringComparison.OrdinalIgnoreCase)
+            )
             {
                 await _events.SendAsync(context, name, found.Place);
             }
@@ -137,19 +218,33 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
         var place = query.From;
         if (place.Next == 0 && state.Topics.Find(query.Topic) is { } topic)
         {
-            place = new TopicPlace(topic.Id, query.Reader is { } reader && topic.Readers.TryGetValue(reader, out var kept) ? kept : topic.First);
+            place = new TopicPlace(
+                topic.Id,
+                query.Reader is { } reader && topic.Readers.TryGetValue(reader, out var kept) ? kept : topic.First
+            );
         }
 
         return new Found(place, state.Topics.Read(query.Topic, place, query.Limit));
     }
 
     /// <summary>Keeps the place that a reader tells; false when that failed, and then the problem is written.</summary>
-    /// <remarks>Not that in a topic which is another one now: the reader would never notice what it misses there.</remarks>
+    /// <remarks>
+    /// Not that in a topic which is another one now: the reader would never notice what it misses there.
+    /// </remarks>
     private async Task<bool> KeepPlaceAsync(HttpContext context, MessageQuery query, Found found) =>
-        query.Reader is null || query.From.Next == 0 || found.Page is { Kind: not TopicPageKind.Messages }
-        || await face.SubmitAsync(context, new MoveReaderCommand(query.Topic, query.Reader, query.From.Next, Id: query.From.Topic), session: null) is not null;
+        query.Reader is null
+        || query.From.Next == 0
+        || found.Page is { Kind: not TopicPageKind.Messages }
+        || await face.SubmitAsync(
+            context,
+            new MoveReaderCommand(query.Topic, query.Reader, query.From.Next, Id: query.From.Topic),
+            session: null
+        )
+            is not null;
 
-    /// <summary>Waits for messages. The page is empty when none came in time; null is a problem, which is written then.</summary>
+    /// <summary>
+    /// Waits for messages. The page is empty when none came in time; null is a problem, which is written then.
+    /// </summary>
     private async Task<TopicPage?> WaitAsync(HttpContext context, MessageQuery query, TopicPlace place)
     {
         var nothing = new TopicPage(TopicPageKind.Messages, place.Topic, []) { Next = place };
@@ -163,7 +258,15 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
         try
         {
             return MemberFace.ValueOf(
-                context, await face.Host.ReadWhenAsync(query.Topic, state => state.Topics.Read(query.Topic, place, query.Limit), local: true, face.Deadline, end.Token));
+                context,
+                await face.Host.ReadWhenAsync(
+                    query.Topic,
+                    state => state.Topics.Read(query.Topic, place, query.Limit),
+                    local: true,
+                    face.Deadline,
+                    end.Token
+                )
+            );
         }
         catch (OperationCanceledException)
         {
@@ -202,7 +305,9 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
         var text = (string)context.Request.RouteValues["offset"]!;
         if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var offset))
         {
-            Problem.Invalid($"The offset is {Quoted.Text(text)}; allowed: a whole number from 1 on.").Write(context.Response);
+            Problem
+                .Invalid($"The offset is {Quoted.Text(text)}; allowed: a whole number from 1 on.")
+                .Write(context.Response);
         }
         else if (TopicRoutes.TryName(context, out var name))
         {

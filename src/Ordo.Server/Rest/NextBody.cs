@@ -5,12 +5,15 @@ using Microsoft.Extensions.Primitives;
 
 namespace Ordo.Server.Rest;
 
-/// <summary>The body of a <c>next</c>: <c>{"count":3,"create":false,"key":"order-17","date":"2026-12-31"}</c>, each optional, and as a
-/// rule none.</summary>
-/// <remarks>It says the same as the query and the header, for clients that find a body easier; its values stay text, as theirs.</remarks>
+/// <summary>The body of a <c>next</c>: <c>{"count":3,"create":false,"key":"order-17","date":"2026-12-31"}</c>, each
+/// optional, and as a rule none.</summary>
+/// <remarks>
+/// It says the same as the query and the header, for clients that find a body easier; its values stay text, as theirs.
+/// </remarks>
 internal record struct NextBody(string? Count, string? Create, string? Key, string? Date)
 {
-    private const string Allowed = "The body must be a JSON object with at most count (a whole number), create (true or false), key and date (text), each once.";
+    private const string Allowed =
+        "The body must be a JSON object with at most count (a whole number), create (true or false), key and date (text), each once.";
 
     private static readonly string[] Names = ["count", "create", "key", "date"];
 
@@ -28,12 +31,22 @@ internal record struct NextBody(string? Count, string? Create, string? Key, stri
     }
 
     /// <summary>One value out of two places; false when they say different things.</summary>
-    public static bool TryJoin(string name, string place, StringValues there, string? here, out StringValues value, out Problem problem)
+    public static bool TryJoin(
+        string name,
+        string place,
+        StringValues there,
+        string? here,
+        out StringValues value,
+        out Problem problem
+    )
     {
         value = here is null ? there : here;
-        problem = here is null || there.Count == 0 || there == here
-            ? default
-            : Problem.Invalid($"{name} is {Quoted.Text(here)} in the body and {Quoted.Text(there)} in {place}. Give it once.");
+        problem =
+            here is null || there.Count == 0 || there == here
+                ? default
+                : Problem.Invalid(
+                    $"{name} is {Quoted.Text(here)} in the body and {Quoted.Text(there)} in {place}. Give it once."
+                );
         return problem == default;
     }
 

@@ -11,23 +11,48 @@ using Ordo.State;
 
 namespace Ordo.Server.Rest;
 
-/// <summary><c>POST /v1/sequences/{name}/next</c>: the next ids, on the hot path, which parses by hand and writes bytes.</summary>
+/// <summary>
+/// <c>POST /v1/sequences/{name}/next</c>: the next ids, on the hot path, which parses by hand and writes bytes.
+/// </summary>
 internal sealed class NextRoute(MemberFace face)
 {
     private const int MaxAnswerBytes = 384; // Of ids: 200 characters of name, two numbers of 19 digits, a time stamp of 24, and what is between.
 
-    public void Map(IEndpointRouteBuilder routes) => routes.MapPost("/v1/sequences/{name}/next", AnswerAsync).NeedsRight(Right.Take).As(
-        AnswerAsync, "sequences", "nextIds",
-        "The next ids of a sequence, all or none; each id once, also when members fail.",
-        Describe.InPath("name", Schemas.Name, "The sequence."),
-        Describe.InQuery("count", Schemas.Count, "How many ids."),
-        Describe.InQuery("create", Schemas.Flag(true), "Whether an unknown sequence is created, with start 1 and step 1."),
-        Describe.InQuery("date", Schemas.Date, "What the document is dated, for a sequence with a format: its period gives the number. The date of the answer is what it must bear."),
-        Describe.InHeader(DeclaredParameters.KeyHeader, Schemas.Key, "With a key, the same request is executed once and answered the same until the key expires."),
-        Describe.InSession(),
-        Describe.Body(Schemas.NextBody),
-        Describe.Answers(200, "The ids from first to last, one step apart; and of a sequence with a format the text and the date.", Schemas.Ids),
-        Describe.Refuses(400, 404, 409, 413, 415, 422, 503, 504));
+    public void Map(IEndpointRouteBuilder routes) =>
+        routes
+            .MapPost("/v1/sequences/{name}/next", AnswerAsync)
+            .NeedsRight(Right.Take)
+            .As(
+                AnswerAsync,
+                "sequences",
+                "nextIds",
+                "The next ids of a sequence, all or none; each id once, also when members fail.",
+                Describe.InPath("name", Schemas.Name, "The sequence."),
+                Describe.InQuery("count", Schemas.Count, "How many ids."),
+                Describe.InQuery(
+                    "create",
+                    Schemas.Flag(true),
+                    "Whether an unknown sequence is created, with start 1 and step 1."
+                ),
+                Describe.InQuery(
+                    "date",
+                    Schemas.Date,
+                    "What the document is dated, for a sequence with a format: its period gives the number. The date of the answer is what it must bear."
+                ),
+                Describe.InHeader(
+                    DeclaredParameters.KeyHeader,
+                    Schemas.Key,
+                    "With a key, the same request is executed once and answered the same until the key expires."
+                ),
+                Describe.InSession(),
+                Describe.Body(Schemas.NextBody),
+                Describe.Answers(
+                    200,
+                    "The ids from first to last, one step apart; and of a sequence with a format the text and the date.",
+                    Schemas.Ids
+                ),
+                Describe.Refuses(400, 404, 409, 413, 415, 422, 503, 504)
+            );
 
     private async Task AnswerAsync(HttpContext context)
     {
@@ -36,7 +61,10 @@ internal sealed class NextRoute(MemberFace face)
         {
             refused.Write(context.Response);
         }
-        else if (!NextBody.TryRead(json, out var body, out var problem) || !TryParse(context.Request, body, out var command, out var session, out problem))
+        else if (
+            !NextBody.TryRead(json, out var body, out var problem)
+            || !TryParse(context.Request, body, out var command, out var session, out problem)
+        )
         {
             problem.Write(context.Response);
         }
@@ -53,22 +81,39 @@ internal sealed class NextRoute(MemberFace face)
         }
     }
 
-    private static bool TryParse(HttpRequest request, in NextBody body, out Command command, out SessionPlace? session, out Problem problem)
+    private static bool TryParse(
+        HttpRequest request,
+        in NextBody body,
+        out Command command,
+        out SessionPlace? session,
+        out Problem problem
+    )
     {
         command = null!;
         var query = request.QueryString.HasValue ? request.Query : QueryCollection.Empty;
-        if (!SessionHeaders.TryRead(request.Headers, out session, out problem)
+        if (
+            !SessionHeaders.TryRead(request.Headers, out session, out problem)
             || !NextBody.TryJoin("count", "the query", query["count"], body.Count, out var counts, out problem)
             || !NextBody.TryJoin("create", "the query", query["create"], body.Create, out var creates, out problem)
             || !NextBody.TryJoin("date", "the query", query["date"], body.Date, out var dates, out problem)
-            || !NextBody.TryJoin("key", $"the header {DeclaredParameters.KeyHeader}", request.Headers[DeclaredParameters.KeyHeader], body.Key, out var keys, out problem))
+            || !NextBody.TryJoin(
+                "key",
+                $"the header {DeclaredParameters.KeyHeader}",
+                request.Headers[DeclaredParameters.KeyHeader],
+                body.Key,
+                out var keys,
+                out problem
+            )
+        )
         {
             return false;
         }
 
         if (!TryCount(counts, out var count))
         {
-            problem = Problem.Invalid($"count is {Quoted.Text(counts)}; allowed: a whole number from 1 to {SequenceRules.MaxCount}.");
+            problem = Problem.Invalid(
+                $"count is {Quoted.Text(counts)}; allowed: a whole number from 1 to {SequenceRules.MaxCount}."
+            );
             return false;
         }
 
@@ -106,7 +151,10 @@ internal sealed class NextRoute(MemberFace face)
     {
         count = 1;
         return text.Count == 0
-            || (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out count) && SequenceRules.CheckCount(count) is null);
+            || (
+                int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out count)
+                && SequenceRules.CheckCount(count) is null
+            );
     }
 
     internal static bool TryFlag(StringValues text, bool fallback, out bool flag)
@@ -115,29 +163,30 @@ internal sealed class NextRoute(MemberFace face)
         return text.Count == 0 || text == "true" || text == "false";
     }
 
-    private static void Write(HttpResponse response, string name, CommandResult result, PrintedForm form) => Json.Write(response, writer =>
-    {
-        writer.WriteString("name", name);
-        writer.WriteNumber("first", result.First);
-        writer.WriteNumber("last", result.Last);
-        writer.WriteString("text", form.TextOf(result.First));
-        if (result.Last > result.First)
+    private static void Write(HttpResponse response, string name, CommandResult result, PrintedForm form) =>
+        Json.Write(response, writer =>
         {
-            writer.WriteStartArray("texts");
-            foreach (var text in form.TextsOf(result.First, result.Last))
+            writer.WriteString("name", name);
+            writer.WriteNumber("first", result.First);
+            writer.WriteNumber("last", result.Last);
+            writer.WriteString("text", form.TextOf(result.First));
+            if (result.Last > result.First)
             {
-                writer.WriteStringValue(text);
+                writer.WriteStartArray("texts");
+                foreach (var text in form.TextsOf(result.First, result.Last))
+                {
+                    writer.WriteStringValue(text);
+                }
+
+                writer.WriteEndArray();
             }
 
-            writer.WriteEndArray();
-        }
-
-        writer.WriteString("date", form.DateText);
-        if (result.KeyExpiresMs > 0)
-        {
-            writer.WriteString("keyExpires", UnixTime.ToText(result.KeyExpiresMs));
-        }
-    });
+            writer.WriteString("date", form.DateText);
+            if (result.KeyExpiresMs > 0)
+            {
+                writer.WriteString("keyExpires", UnixTime.ToText(result.KeyExpiresMs));
+            }
+        });
 
     private static void Write(HttpResponse response, NextCommand command, in CommandResult result)
     {

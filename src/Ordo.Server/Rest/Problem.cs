@@ -4,7 +4,9 @@ using Microsoft.AspNetCore.WebUtilities;
 
 namespace Ordo.Server.Rest;
 
-/// <summary>Why a request got no result: the status, a word for programs, and one sentence for people that says what to do.</summary>
+/// <summary>
+/// Why a request got no result: the status, a word for programs, and one sentence for people that says what to do.
+/// </summary>
 internal readonly record struct Problem(int Status, string Code, string Detail)
 {
     public const string ContentType = "application/problem+json";
@@ -14,9 +16,13 @@ internal readonly record struct Problem(int Status, string Code, string Detail)
     public static Problem Invalid(string detail) => new(StatusCodes.Status400BadRequest, "invalid", detail);
 
     /// <summary>It never takes effect; a retry may succeed.</summary>
-    public static Problem NotDone(string code, string detail) => new(StatusCodes.Status503ServiceUnavailable, code, detail);
+    public static Problem NotDone(string code, string detail) =>
+        new(StatusCodes.Status503ServiceUnavailable, code, detail);
 
-    /// <summary>Writes it as <c>application/problem+json</c> (RFC 9457), with <c>code</c> and more besides what is defined there.</summary>
+    /// <summary>
+    /// Writes it as <c>application/problem+json</c> (RFC 9457), with <c>code</c> and more besides what is defined
+    /// there.
+    /// </summary>
     public void Write(HttpResponse response, Action<Utf8JsonWriter>? more = null)
     {
         response.StatusCode = Status;

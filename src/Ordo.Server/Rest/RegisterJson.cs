@@ -59,15 +59,28 @@ internal static class RegisterJson
         writer.WriteEndObject();
     }
 
-    public static string Line(NumberView number) => string.Join(
-        ',',
-        new[] { number.Text, number.Period, number.Id.ToString(CultureInfo.InvariantCulture), Date(number), Time(number.TimeMs), number.Key, number.Reason is null ? null : Time(number.VoidedMs), number.Reason }
-            .Select(Cell)) + "\n";
+    public static string Line(NumberView number) =>
+        string.Join(
+            ',',
+            new[]
+            {
+                number.Text,
+                number.Period,
+                number.Id.ToString(CultureInfo.InvariantCulture),
+                Date(number),
+                Time(number.TimeMs),
+                number.Key,
+                number.Reason is null ? null : Time(number.VoidedMs),
+                number.Reason,
+            }.Select(Cell)
+        ) + "\n";
 
     private static string? Date(NumberView number) => number.Date?.ToString("O", CultureInfo.InvariantCulture);
 
     private static string? Time(long unixMs) => unixMs == 0 ? null : UnixTime.ToText(unixMs);
 
     private static string Cell(string? text) =>
-        text is null ? "" : text.IndexOfAny(Quotes) < 0 ? text : $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+        text is null ? ""
+        : text.IndexOfAny(Quotes) < 0 ? text
+        : $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 }

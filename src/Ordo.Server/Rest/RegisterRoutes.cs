@@ -11,8 +11,8 @@ using Ordo.State;
 
 namespace Ordo.Server.Rest;
 
-/// <summary>What became of the numbers of a sequence with a format: read the register, void, close a period, remove what is
-/// archived.</summary>
+/// <summary>What became of the numbers of a sequence with a format: read the register, void, close a period, remove
+/// what is archived.</summary>
 internal sealed class RegisterRoutes(MemberFace face)
 {
     private const string Csv = "text/csv";
@@ -20,48 +20,84 @@ internal sealed class RegisterRoutes(MemberFace face)
     /// <summary>Where in the order a register was read: an archive says it when it has the numbers removed.</summary>
     private const string PositionHeader = "Ordo-Position";
 
-    /// <summary>A long register is read and sent in pages: one holds up the member for a fraction of a millisecond.</summary>
+    /// <summary>
+    /// A long register is read and sent in pages: one holds up the member for a fraction of a millisecond.
+    /// </summary>
     private const int PageRows = 500;
 
     public void Map(IEndpointRouteBuilder routes)
     {
         var name = Describe.InPath("name", Schemas.Name, "The sequence; it has a format.");
-        routes.MapGet("/v1/sequences/{name}/register", ReadAsync).As(
-            ReadAsync, "sequences", "readRegister",
-            "Every number with its date, time and key, and whether it is void and why; all as they were at one position.",
-            name,
-            Describe.InQuery("period", Schemas.Text, "Only those of one period, such as 2026."),
-            Describe.InQuery("from", Schemas.Text, "From this id on, or from this date on."),
-            Describe.InQuery("to", Schemas.Text, "Up to this id, or to this date."),
-            Describe.InQuery("number", Schemas.Text, "Only this one: as it is printed, or its id where only one period has given it."),
-            Describe.InReadLevel(),
-            Describe.Answers(200, "The numbers. The header Ordo-Position says where in the order they were read.", Schemas.Register),
-            Describe.OrAs(200, Csv, Schemas.Text, "As text/csv: a line each, below one with the names of the columns."),
-            Describe.Refuses(400, 404, 409, 503));
-        routes.MapPost("/v1/sequences/{name}/void", VoidAsync).NeedsRight(Right.Take).As(
-            VoidAsync, "sequences", "voidNumber",
-            "Marks a number that never became a document. It is never given again, not to its key either.",
-            name,
-            Describe.InSession(),
-            Describe.Body(Schemas.VoidBody),
-            Describe.Answers(200, "The number is void.", Schemas.Void),
-            Describe.Refuses(400, 404, 409, 413, 415, 503, 504));
-        routes.MapPut("/v1/sequences/{name}/periods/{period}", CloseAsync).As(
-            CloseAsync, "sequences", "closePeriod",
-            "Closes a period, in which no number is given any more, or opens it again.",
-            name,
-            Describe.InPath("period", Schemas.Text, "Such as 2026, 2026-12 or 2026-12-31."),
-            Describe.InSession(),
-            Describe.Body(Schemas.PeriodBody),
-            Describe.Answers(204, "It is closed, or open."),
-            Describe.Refuses(400, 404, 409, 413, 415, 503, 504));
-        routes.MapPost("/v1/sequences/{name}/archive", ArchiveAsync).As(
-            ArchiveAsync, "sequences", "archiveNumbers",
-            "Removes numbers from the register that were read before and are kept elsewhere now. None goes when one was voided since.",
-            name,
-            Describe.Body(Schemas.ArchiveBody),
-            Describe.Answers(200, "How many numbers were removed.", Schemas.Archived),
-            Describe.Refuses(400, 404, 409, 413, 415, 503, 504));
+        routes
+            .MapGet("/v1/sequences/{name}/register", ReadAsync)
+            .As(
+                ReadAsync,
+                "sequences",
+                "readRegister",
+                "Every number with its date, time and key, and whether it is void and why; all as they were at one position.",
+                name,
+                Describe.InQuery("period", Schemas.Text, "Only those of one period, such as 2026."),
+                Describe.InQuery("from", Schemas.Text, "From this id on, or from this date on."),
+                Describe.InQuery("to", Schemas.Text, "Up to this id, or to this date."),
+                Describe.InQuery(
+                    "number",
+                    Schemas.Text,
+                    "Only this one: as it is printed, or its id where only one period has given it."
+                ),
+                Describe.InReadLevel(),
+                Describe.Answers(
+                    200,
+                    "The numbers. The header Ordo-Position says where in the order they were read.",
+                    Schemas.Register
+                ),
+                Describe.OrAs(
+                    200,
+                    Csv,
+                    Schemas.Text,
+                    "As text/csv: a line each, below one with the names of the columns."
+                ),
+                Describe.Refuses(400, 404, 409, 503)
+            );
+        routes
+            .MapPost("/v1/sequences/{name}/void", VoidAsync)
+            .NeedsRight(Right.Take)
+            .As(
+                VoidAsync,
+                "sequences",
+                "voidNumber",
+                "Marks a number that never became a document. It is never given again, not to its key either.",
+                name,
+                Describe.InSession(),
+                Describe.Body(Schemas.VoidBody),
+                Describe.Answers(200, "The number is void.", Schemas.Void),
+                Describe.Refuses(400, 404, 409, 413, 415, 503, 504)
+            );
+        routes
+            .MapPut("/v1/sequences/{name}/periods/{period}", CloseAsync)
+            .As(
+                CloseAsync,
+                "sequences",
+                "closePeriod",
+                "Closes a period, in which no number is given any more, or opens it again.",
+                name,
+                Describe.InPath("period", Schemas.Text, "Such as 2026, 2026-12 or 2026-12-31."),
+                Describe.InSession(),
+                Describe.Body(Schemas.PeriodBody),
+                Describe.Answers(204, "It is closed, or open."),
+                Describe.Refuses(400, 404, 409, 413, 415, 503, 504)
+            );
+        routes
+            .MapPost("/v1/sequences/{name}/archive", ArchiveAsync)
+            .As(
+                ArchiveAsync,
+                "sequences",
+                "archiveNumbers",
+                "Removes numbers from the register that were read before and are kept elsewhere now. None goes when one was voided since.",
+                name,
+                Describe.Body(Schemas.ArchiveBody),
+                Describe.Answers(200, "How many numbers were removed.", Schemas.Archived),
+                Describe.Refuses(400, 404, 409, 413, 415, 503, 504)
+            );
     }
 
     private async Task ReadAsync(HttpContext context)
@@ -83,8 +119,14 @@ internal sealed class RegisterRoutes(MemberFace face)
         }
 
         context.Response.Headers[PositionHeader] = $"{first.Page.Next.Position}";
-        var pages = new Pages(first.Page, before => face.ReadOnAsync(context, state => Page(state, name, query, before.Next)));
-        await (context.Request.Headers.Accept.ToString().Contains(Csv, StringComparison.OrdinalIgnoreCase) ? WriteCsvAsync(context, pages) : WriteJsonAsync(context, pages));
+        var pages = new Pages(first.Page, before =>
+            face.ReadOnAsync(context, state => Page(state, name, query, before.Next))
+        );
+        await (
+            context.Request.Headers.Accept.ToString().Contains(Csv, StringComparison.OrdinalIgnoreCase)
+                ? WriteCsvAsync(context, pages)
+                : WriteJsonAsync(context, pages)
+        );
     }
 
     private static Found Page(OrdoState state, string name, RegisterQuery query, RegisterPlace from)
@@ -98,7 +140,12 @@ internal sealed class RegisterRoutes(MemberFace face)
         var output = context.Response.BodyWriter;
         context.Response.ContentType = Csv + "; charset=utf-8";
         Encoding.UTF8.GetBytes(RegisterJson.Columns, output);
-        await WriteAsync(context, pages, number => Encoding.UTF8.GetBytes(RegisterJson.Line(number), output), static () => { });
+        await WriteAsync(
+            context,
+            pages,
+            number => Encoding.UTF8.GetBytes(RegisterJson.Line(number), output),
+            static () => { }
+        );
     }
 
     private static async Task WriteJsonAsync(HttpContext context, Pages pages)
@@ -149,7 +196,10 @@ internal sealed class RegisterRoutes(MemberFace face)
 
     private async Task VoidAsync(HttpContext context)
     {
-        if (SequenceRoutes.TryName(context, out var name) && await face.SubmitAsync<VoidNumberCommand>(context, name, TryReadVoid) is { } result)
+        if (
+            SequenceRoutes.TryName(context, out var name)
+            && await face.SubmitAsync<VoidNumberCommand>(context, name, TryReadVoid) is { } result
+        )
         {
             Json.Write(context.Response, writer =>
             {
@@ -162,9 +212,16 @@ internal sealed class RegisterRoutes(MemberFace face)
 
     private async Task CloseAsync(HttpContext context)
     {
-        if (SequenceRoutes.TryName(context, out var name)
-            && await face.SubmitAsync<ClosePeriodCommand>(context, name, (string of, ReadOnlySequence<byte> json, out ClosePeriodCommand command, out Problem problem) =>
-                TryReadClose(of, (string)context.Request.RouteValues["period"]!, json, out command, out problem)) is not null)
+        if (
+            SequenceRoutes.TryName(context, out var name)
+            && await face.SubmitAsync<ClosePeriodCommand>(
+                context,
+                name,
+                (string of, ReadOnlySequence<byte> json, out ClosePeriodCommand command, out Problem problem) =>
+                    TryReadClose(of, (string)context.Request.RouteValues["period"]!, json, out command, out problem)
+            )
+                is not null
+        )
         {
             context.Response.StatusCode = StatusCodes.Status204NoContent;
         }
@@ -172,19 +229,32 @@ internal sealed class RegisterRoutes(MemberFace face)
 
     private async Task ArchiveAsync(HttpContext context)
     {
-        if (SequenceRoutes.TryName(context, out var name) && await face.SubmitAsync<ArchiveCommand>(context, name, TryReadArchive) is { } result)
+        if (
+            SequenceRoutes.TryName(context, out var name)
+            && await face.SubmitAsync<ArchiveCommand>(context, name, TryReadArchive) is { } result
+        )
         {
             Json.Write(context.Response, writer => writer.WriteNumber("removed", result.Last));
         }
     }
 
-    private static bool TryReadVoid(string name, ReadOnlySequence<byte> json, out VoidNumberCommand command, out Problem problem)
+    private static bool TryReadVoid(
+        string name,
+        ReadOnlySequence<byte> json,
+        out VoidNumberCommand command,
+        out Problem problem
+    )
     {
         var (number, reason) = ("", "");
         var taken = (number, reason);
         var isGood = JsonObject.TryRead(json, ["number", "reason"], TryTakeVoid, ref taken);
         command = new VoidNumberCommand(name, taken.number, taken.reason);
-        return IsAllowed(isGood ? command.Check() : "The body must be a JSON object with number, as it is printed or its id, and reason, a text.", out problem);
+        return IsAllowed(
+            isGood
+                ? command.Check()
+                : "The body must be a JSON object with number, as it is printed or its id, and reason, a text.",
+            out problem
+        );
     }
 
     private static bool TryTakeVoid(int name, in Utf8JsonReader reader, ref (string Number, string Reason) taken)
@@ -200,25 +270,50 @@ internal sealed class RegisterRoutes(MemberFace face)
         return isText;
     }
 
-    private static bool TryReadClose(string name, string period, ReadOnlySequence<byte> json, out ClosePeriodCommand command, out Problem problem)
+    private static bool TryReadClose(
+        string name,
+        string period,
+        ReadOnlySequence<byte> json,
+        out ClosePeriodCommand command,
+        out Problem problem
+    )
     {
         bool? closed = null;
         var isGood = JsonObject.TryRead(json, ["closed"], TryTakeFlag, ref closed) && closed.HasValue;
         command = new ClosePeriodCommand(name, period, closed ?? true);
-        return IsAllowed(isGood ? command.Check() : "The body must be a JSON object with closed, true or false.", out problem);
+        return IsAllowed(
+            isGood ? command.Check() : "The body must be a JSON object with closed, true or false.",
+            out problem
+        );
     }
 
     private static bool TryTakeFlag(int name, in Utf8JsonReader reader, ref bool? flag)
     {
-        flag = reader.TokenType switch { JsonTokenType.True => true, JsonTokenType.False => false, _ => null };
+        flag = reader.TokenType switch
+        {
+            JsonTokenType.True => true,
+            JsonTokenType.False => false,
+            _ => null,
+        };
         return flag.HasValue;
     }
 
-    private static bool TryReadArchive(string name, ReadOnlySequence<byte> json, out ArchiveCommand command, out Problem problem)
+    private static bool TryReadArchive(
+        string name,
+        ReadOnlySequence<byte> json,
+        out ArchiveCommand command,
+        out Problem problem
+    )
     {
         command = new ArchiveCommand(name, "", Position: 0);
-        var isGood = JsonObject.TryRead(json, ["position", "period"], TryTakeArchive, ref command) && command.Position > 0;
-        return IsAllowed(isGood ? command.Check() : $"The body must be a JSON object with position, the {PositionHeader} of the register that was archived, and at most period, the only one that was.", out problem);
+        var isGood =
+            JsonObject.TryRead(json, ["position", "period"], TryTakeArchive, ref command) && command.Position > 0;
+        return IsAllowed(
+            isGood
+                ? command.Check()
+                : $"The body must be a JSON object with position, the {PositionHeader} of the register that was archived, and at most period, the only one that was.",
+            out problem
+        );
     }
 
     private static bool TryTakeArchive(int name, in Utf8JsonReader reader, ref ArchiveCommand command)
@@ -258,7 +353,11 @@ internal sealed class RegisterRoutes(MemberFace face)
             }
             else if (text.Length > 0)
             {
-                Problem.Invalid($"{bound} is {Quoted.Text(text)}; allowed: an id such as 17, or a date such as 2026-12-31.").Write(context.Response);
+                Problem
+                    .Invalid(
+                        $"{bound} is {Quoted.Text(text)}; allowed: an id such as 17, or a date such as 2026-12-31."
+                    )
+                    .Write(context.Response);
                 return false;
             }
         }

@@ -8,28 +8,41 @@ using Ordo.State;
 
 namespace Ordo.Server.Rest;
 
-/// <summary><c>POST /v1/sequences/{name}/release</c> and <c>/v1/cluster/release</c>: a restored cluster gives ids again.</summary>
+/// <summary>
+/// <c>POST /v1/sequences/{name}/release</c> and <c>/v1/cluster/release</c>: a restored cluster gives ids again.
+/// </summary>
 internal sealed class ReleaseRoutes(MemberFace face)
 {
-    private const string Allowed = "The body must be a JSON object with above, an id or an array of numbers as they are printed, or with advance, a number of ids to leave out; or {} to go on as the backup says.";
+    private const string Allowed =
+        "The body must be a JSON object with above, an id or an array of numbers as they are printed, or with advance, a number of ids to leave out; or {} to go on as the backup says.";
 
     private static readonly string[] Names = ["above", "advance"];
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapPost("/v1/sequences/{name}/release", ReleaseAsync).As(
-            ReleaseAsync, "sequences", "releaseSequence",
-            "Lets a sequence give ids again after a restore. One that does already stays as it is.",
-            Describe.InPath("name", Schemas.Name, "The sequence."),
-            Describe.Body(Schemas.ReleaseBody),
-            Describe.Answers(204, "It goes on."),
-            Describe.Refuses(400, 409, 413, 415, 503, 504));
-        routes.MapPost("/v1/cluster/release", ReleaseAllAsync).As(
-            ReleaseAllAsync, "cluster", "releaseSequences",
-            "The same for all sequences that wait, and for names that the backup does not know.",
-            Describe.Body(Schemas.ReleaseBody),
-            Describe.Answers(204, "They go on."),
-            Describe.Refuses(400, 409, 413, 415, 503, 504));
+        routes
+            .MapPost("/v1/sequences/{name}/release", ReleaseAsync)
+            .As(
+                ReleaseAsync,
+                "sequences",
+                "releaseSequence",
+                "Lets a sequence give ids again after a restore. One that does already stays as it is.",
+                Describe.InPath("name", Schemas.Name, "The sequence."),
+                Describe.Body(Schemas.ReleaseBody),
+                Describe.Answers(204, "It goes on."),
+                Describe.Refuses(400, 409, 413, 415, 503, 504)
+            );
+        routes
+            .MapPost("/v1/cluster/release", ReleaseAllAsync)
+            .As(
+                ReleaseAllAsync,
+                "cluster",
+                "releaseSequences",
+                "The same for all sequences that wait, and for names that the backup does not know.",
+                Describe.Body(Schemas.ReleaseBody),
+                Describe.Answers(204, "They go on."),
+                Describe.Refuses(400, 409, 413, 415, 503, 504)
+            );
     }
 
     private async Task ReleaseAsync(HttpContext context)
@@ -50,7 +63,12 @@ internal sealed class ReleaseRoutes(MemberFace face)
         }
     }
 
-    private static bool TryRead(string name, ReadOnlySequence<byte> json, out ReleaseCommand command, out Problem problem)
+    private static bool TryRead(
+        string name,
+        ReadOnlySequence<byte> json,
+        out ReleaseCommand command,
+        out Problem problem
+    )
     {
         command = new ReleaseCommand(name);
         var wrong = json.IsEmpty || JsonObject.TryRead(json, Names, TryTake, ref command) ? command.Check() : Allowed;

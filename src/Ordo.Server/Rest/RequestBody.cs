@@ -16,12 +16,17 @@ internal static class RequestBody
 
     private const string TakesNone = "This request takes no body. Send it without one.";
 
-    /// <summary>Refuses what a request that takes no body has in it, save for the empty object that many libraries send instead.</summary>
+    /// <summary>
+    /// Refuses what a request that takes no body has in it, save for the empty object that many libraries send instead.
+    /// </summary>
     public static ValueTask<Problem?> RefuseAnyAsync(HttpRequest request, int maxBytes) =>
         IsSurelyEmpty(request) ? default : RefuseContentAsync(request, maxBytes);
 
     /// <summary>The JSON of a request, empty when there is none, or why it is refused.</summary>
-    public static async ValueTask<(ReadOnlySequence<byte> Json, Problem? Refusal)> ReadJsonAsync(HttpRequest request, int maxBytes)
+    public static async ValueTask<(ReadOnlySequence<byte> Json, Problem? Refusal)> ReadJsonAsync(
+        HttpRequest request,
+        int maxBytes
+    )
     {
         if (IsSurelyEmpty(request))
         {
@@ -34,11 +39,16 @@ internal static class RequestBody
             return (default, TooLarge(maxBytes));
         }
 
-        return length == 0 || TakesAsJson(request, body) ? (body, null) : (default, WrongType("This request takes JSON: give it Content-Type application/json."));
+        return length == 0 || TakesAsJson(request, body)
+            ? (body, null)
+            : (default, WrongType("This request takes JSON: give it Content-Type application/json."));
     }
 
     /// <summary>The bytes of a request, whatever their type, or why it is refused.</summary>
-    public static async ValueTask<(ReadOnlySequence<byte> Bytes, Problem? Refusal)> ReadBytesAsync(HttpRequest request, int maxBytes)
+    public static async ValueTask<(ReadOnlySequence<byte> Bytes, Problem? Refusal)> ReadBytesAsync(
+        HttpRequest request,
+        int maxBytes
+    )
     {
         if (IsSurelyEmpty(request))
         {
@@ -49,8 +59,14 @@ internal static class RequestBody
         return length > maxBytes ? (default, TooLarge(maxBytes)) : (body, null);
     }
 
-    /// <summary>Hands on the bytes of a long request piece by piece, until their taker says false; or tells why it is refused.</summary>
-    public static async ValueTask<Problem?> ReadPiecesAsync(HttpRequest request, int maxBytes, Func<ReadOnlySequence<byte>, Task<bool>> take)
+    /// <summary>
+    /// Hands on the bytes of a long request piece by piece, until their taker says false; or tells why it is refused.
+    /// </summary>
+    public static async ValueTask<Problem?> ReadPiecesAsync(
+        HttpRequest request,
+        int maxBytes,
+        Func<ReadOnlySequence<byte>, Task<bool>> take
+    )
     {
         var left = maxBytes - (request.ContentLength > maxBytes ? request.ContentLength.Value : 0);
         while (left >= 0 && await ReadSomeAsync(request) is { } read && (left -= read.Buffer.Length) >= 0)
@@ -67,12 +83,17 @@ internal static class RequestBody
     }
 
     private static bool IsSurelyEmpty(HttpRequest request) =>
-        request.ContentLength == 0 || request.HttpContext.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false };
+        request.ContentLength == 0
+        || request.HttpContext.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false };
 
     /// <summary>JSON by its type, or an object that <c>curl -d</c> has called a form.</summary>
     private static bool TakesAsJson(HttpRequest request, in ReadOnlySequence<byte> body) =>
         request.HasJsonContentType()
-        || (body.FirstSpan is [(byte)'{', ..] && request.ContentType?.StartsWith("application/x-www-form-urlencoded", StringComparison.OrdinalIgnoreCase) == true);
+        || (
+            body.FirstSpan is [(byte)'{', ..]
+            && request.ContentType?.StartsWith("application/x-www-form-urlencoded", StringComparison.OrdinalIgnoreCase)
+                == true
+        );
 
     private static bool IsEmptyObject(in ReadOnlySequence<byte> json)
     {
@@ -97,8 +118,13 @@ internal static class RequestBody
     }
 
     /// <summary>Reads the body until it is longer than the limit, and not at all when it says so before.</summary>
-    /// <remarks>One that breaks the rules of HTTP or stops in the middle is left to Kestrel, whose connection cannot go on.</remarks>
-    private static async ValueTask<(long Length, ReadOnlySequence<byte> Body)> ReadAsync(HttpRequest request, int maxBytes)
+    /// <remarks>
+    /// One that breaks the rules of HTTP or stops in the middle is left to Kestrel, whose connection cannot go on.
+    /// </remarks>
+    private static async ValueTask<(long Length, ReadOnlySequence<byte> Body)> ReadAsync(
+        HttpRequest request,
+        int maxBytes
+    )
     {
         if (request.ContentLength > maxBytes)
         {
@@ -131,7 +157,8 @@ internal static class RequestBody
         {
             return null;
         }
-        catch (Exception gone) when (gone is OperationCanceledException or (IOException and not BadHttpRequestException))
+        catch (Exception gone)
+            when (gone is OperationCanceledException or (IOException and not BadHttpRequestException))
         {
             request.HttpContext.Abort(); // To Kestrel the end of a client is a failure of this program, unless it is told so.
             throw;
@@ -141,5 +168,6 @@ internal static class RequestBody
     private static Problem TooLarge(int maxBytes) =>
         new(StatusCodes.Status413PayloadTooLarge, "body-too-large", $"A body must be at most {maxBytes} bytes.");
 
-    private static Problem WrongType(string detail) => new(StatusCodes.Status415UnsupportedMediaType, "body-type", detail);
+    private static Problem WrongType(string detail) =>
+        new(StatusCodes.Status415UnsupportedMediaType, "body-type", detail);
 }

@@ -4,21 +4,41 @@ using Ordo.State;
 
 namespace Ordo.Server.Rest;
 
-/// <summary>The body of a create, such as <c>{"start":1,"format":"INV-{yyyy}-{id:00000}","period":"year"}</c>, and of a change.</summary>
+/// <summary>
+/// The body of a create, such as <c>{"start":1,"format":"INV-{yyyy}-{id:00000}","period":"year"}</c>, and of a change.
+/// </summary>
 internal static class SequenceBody
 {
-    private const string Allowed = "The body must be a JSON object with at most start, step and keyRetentionMs, each once and a whole number; and for numbers as people print them "
+    private const string Allowed =
+        "The body must be a JSON object with at most start, step and keyRetentionMs, each once and a whole number; and for numbers as people print them "
         + "format, period and yearBegins, texts, chronological, true or false, and starts, an object of whole numbers.";
 
-    private const string AllowedInChange = "The body must be a JSON object with keyRetentionMs, a whole number, or with format, a text, and nothing else.";
-    private const string FormatFirst = "Numbers that start again, or that are dated, need a format, such as INV-{yyyy}-{id:00000}.";
+    private const string AllowedInChange =
+        "The body must be a JSON object with keyRetentionMs, a whole number, or with format, a text, and nothing else.";
+    private const string FormatFirst =
+        "Numbers that start again, or that are dated, need a format, such as INV-{yyyy}-{id:00000}.";
     private const string NoSteps = "Numbers with a format go up by 1: leave out step.";
 
-    private static readonly string[] Names = ["start", "step", "keyRetentionMs", "format", "period", "yearBegins", "chronological", "starts"];
+    private static readonly string[] Names =
+    [
+        "start",
+        "step",
+        "keyRetentionMs",
+        "format",
+        "period",
+        "yearBegins",
+        "chronological",
+        "starts",
+    ];
     private static readonly string[] NamesInChange = ["keyRetentionMs", "format"];
 
     /// <summary>An empty body stands for an empty object.</summary>
-    public static bool TryReadCreation(string name, ReadOnlySequence<byte> json, out Command command, out Problem problem)
+    public static bool TryReadCreation(
+        string name,
+        ReadOnlySequence<byte> json,
+        out Command command,
+        out Problem problem
+    )
     {
         var creation = new Creation(Start: 1, Step: 1);
         var isGood = json.IsEmpty || JsonObject.TryRead(json, Names, TryTake, ref creation);
@@ -29,8 +49,12 @@ internal static class SequenceBody
     public static bool TryReadChange(string name, ReadOnlySequence<byte> json, out Command command, out Problem problem)
     {
         var creation = default(Creation);
-        var isGood = JsonObject.TryRead(json, NamesInChange, TryTakeChange, ref creation) && creation.Format is null != creation.KeyRetentionMs is null;
-        command = creation.Format is { } format ? new SetFormatCommand(name, format) : new SetKeyRetentionCommand(name, creation.KeyRetentionMs ?? 0);
+        var isGood =
+            JsonObject.TryRead(json, NamesInChange, TryTakeChange, ref creation)
+            && creation.Format is null != creation.KeyRetentionMs is null;
+        command = creation.Format is { } format
+            ? new SetFormatCommand(name, format)
+            : new SetKeyRetentionCommand(name, creation.KeyRetentionMs ?? 0);
         return IsAllowed(isGood ? command.Check() : AllowedInChange, out problem);
     }
 
@@ -40,7 +64,8 @@ internal static class SequenceBody
         return wrong is null;
     }
 
-    private static bool TryTakeChange(int name, in Utf8JsonReader reader, ref Creation creation) => TryTake(name == 0 ? 2 : 3, reader, ref creation);
+    private static bool TryTakeChange(int name, in Utf8JsonReader reader, ref Creation creation) =>
+        TryTake(name == 0 ? 2 : 3, reader, ref creation);
 
     private static bool TryTake(int name, in Utf8JsonReader reader, ref Creation creation)
     {
@@ -56,7 +81,13 @@ internal static class SequenceBody
             6 => creation with { IsChronological = reader.TokenType == JsonTokenType.True },
             _ => creation with { Starts = ReadStarts(reader) },
         };
-        return name switch { < 3 => isWhole, < 6 => isText, 6 => reader.TokenType is JsonTokenType.True or JsonTokenType.False, _ => creation.Starts is not null };
+        return name switch
+        {
+            < 3 => isWhole,
+            < 6 => isText,
+            6 => reader.TokenType is JsonTokenType.True or JsonTokenType.False,
+            _ => creation.Starts is not null,
+        };
     }
 
     private static Dictionary<string, long>? ReadStarts(Utf8JsonReader reader)
@@ -80,15 +111,36 @@ internal static class SequenceBody
     }
 
     private record struct Creation(
-        long Start, long Step, long? KeyRetentionMs = null, string? Format = null, string? Period = null, string? YearBegins = null, bool IsChronological = false, Dictionary<string, long>? Starts = null)
+        long Start,
+        long Step,
+        long? KeyRetentionMs = null,
+        string? Format = null,
+        string? Period = null,
+        string? YearBegins = null,
+        bool IsChronological = false,
+        Dictionary<string, long>? Starts = null
+    )
     {
         public readonly string? Check() =>
-            Format is null ? Period is null && YearBegins is null && !IsChronological && Starts is null ? null : FormatFirst
-            : Step != 1 ? NoSteps
-            : null;
+            Format is null
+                ? Period is null && YearBegins is null && !IsChronological && Starts is null
+                    ? null
+                    : FormatFirst
+                : Step != 1
+                    ? NoSteps
+                    : null;
 
-        public readonly Command ToCommand(string name) => Format is null
-            ? new CreateSequenceCommand(name, Start, Step, KeyRetentionMs)
-            : new CreateRegisterCommand(name, Format, PeriodRule.Of(Period, YearBegins), IsChronological, Start, KeyRetentionMs, Starts is { Count: > 0 } ? Starts : null);
+        public readonly Command ToCommand(string name) =>
+            Format is null
+                ? new CreateSequenceCommand(name, Start, Step, KeyRetentionMs)
+                : new CreateRegisterCommand(
+                    name,
+                    Format,
+                    PeriodRule.Of(Period, YearBegins),
+                    IsChronological,
+                    Start,
+                    KeyRetentionMs,
+                    Starts is { Count: > 0 } ? Starts : null
+                );
     }
 }

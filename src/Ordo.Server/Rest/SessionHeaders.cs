@@ -5,7 +5,9 @@ using Ordo.State;
 
 namespace Ordo.Server.Rest;
 
-/// <summary>The headers that place a write within a session, so that it is executed once (PROMISES 13): all three, or none.</summary>
+/// <summary>
+/// The headers that place a write within a session, so that it is executed once (PROMISES 13): all three, or none.
+/// </summary>
 internal static class SessionHeaders
 {
     public const string Session = "Ordo-Session";
@@ -23,9 +25,15 @@ internal static class SessionHeaders
             return true;
         }
 
-        if (!TryNumber(id, out var sessionId) || !TryNumber(number, out var requestNumber) || !TryNumber(lowest, out var lowestAwaited))
+        if (
+            !TryNumber(id, out var sessionId)
+            || !TryNumber(number, out var requestNumber)
+            || !TryNumber(lowest, out var lowestAwaited)
+        )
         {
-            problem = Problem.Invalid($"{Session}, {Request} and {LowestAwaited} must be given together, each a whole number from 1 on.");
+            problem = Problem.Invalid(
+                $"{Session}, {Request} and {LowestAwaited} must be given together, each a whole number from 1 on."
+            );
             return false;
         }
 
@@ -43,6 +51,7 @@ internal static class SessionHeaders
     private static bool TryNumber(StringValues header, out ulong number)
     {
         number = 0;
-        return header is [{ } text] && ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
+        return header is [{ } text]
+            && ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
     }
 }

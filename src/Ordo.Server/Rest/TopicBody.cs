@@ -4,32 +4,49 @@ using Ordo.State;
 
 namespace Ordo.Server.Rest;
 
-/// <summary>Limits of a topic, <c>{"maxMessages":9,"maxBytes":0,"maxAgeMs":0,"onlyCovered":false}</c>; and a place.</summary>
+/// <summary>
+/// Limits of a topic, <c>{"maxMessages":9,"maxBytes":0,"maxAgeMs":0,"onlyCovered":false}</c>; and a place.
+/// </summary>
 internal static class TopicBody
 {
-    private const string Allowed = "The body must be a JSON object with at most maxMessages, maxBytes and maxAgeMs, whole numbers, and onlyCovered, true or false, each once.";
+    private const string Allowed =
+        "The body must be a JSON object with at most maxMessages, maxBytes and maxAgeMs, whole numbers, and onlyCovered, true or false, each once.";
     private const string AllowedInPlace = "The body must be a JSON object with next, a whole number, and nothing else.";
 
     private static readonly string[] Names = ["maxMessages", "maxBytes", "maxAgeMs", "onlyCovered"];
     private static readonly string[] NamesInPlace = ["next"];
 
     /// <summary>An empty body stands for an empty object.</summary>
-    public static bool TryReadCreation(string name, ReadOnlySequence<byte> json, out SetTopicCommand command, out Problem problem) =>
-        TryRead(new SetTopicCommand(name, default), json, out command, out problem);
+    public static bool TryReadCreation(
+        string name,
+        ReadOnlySequence<byte> json,
+        out SetTopicCommand command,
+        out Problem problem
+    ) => TryRead(new SetTopicCommand(name, default), json, out command, out problem);
 
     /// <summary>Reads other limits; what is left out stays as it is.</summary>
-    public static BodyReader<SetTopicCommand> Change(TopicLimits limits) => (string name, ReadOnlySequence<byte> json, out SetTopicCommand command, out Problem problem) =>
-        TryRead(new SetTopicCommand(name, limits, Change: true), json, out command, out problem);
+    public static BodyReader<SetTopicCommand> Change(TopicLimits limits) =>
+        (string name, ReadOnlySequence<byte> json, out SetTopicCommand command, out Problem problem) =>
+            TryRead(new SetTopicCommand(name, limits, Change: true), json, out command, out problem);
 
-    public static BodyReader<MoveReaderCommand> PlaceOf(string reader) => (string name, ReadOnlySequence<byte> json, out MoveReaderCommand command, out Problem problem) =>
-    {
-        long? next = null;
-        var isGood = JsonObject.TryRead(json, NamesInPlace, JsonObject.TryTakeWhole, ref next) && next.HasValue;
-        command = new MoveReaderCommand(name, reader, next ?? 0, Back: true);
-        return IsAllowed(isGood ? TopicRules.CheckOffset(command.Next) ?? command.Check() : AllowedInPlace, out problem);
-    };
+    public static BodyReader<MoveReaderCommand> PlaceOf(string reader) =>
+        (string name, ReadOnlySequence<byte> json, out MoveReaderCommand command, out Problem problem) =>
+        {
+            long? next = null;
+            var isGood = JsonObject.TryRead(json, NamesInPlace, JsonObject.TryTakeWhole, ref next) && next.HasValue;
+            command = new MoveReaderCommand(name, reader, next ?? 0, Back: true);
+            return IsAllowed(
+                isGood ? TopicRules.CheckOffset(command.Next) ?? command.Check() : AllowedInPlace,
+                out problem
+            );
+        };
 
-    private static bool TryRead(SetTopicCommand with, ReadOnlySequence<byte> json, out SetTopicCommand command, out Problem problem)
+    private static bool TryRead(
+        SetTopicCommand with,
+        ReadOnlySequence<byte> json,
+        out SetTopicCommand command,
+        out Problem problem
+    )
     {
         command = with;
         var isGood = json.IsEmpty || JsonObject.TryRead(json, Names, TryTake, ref command);
@@ -46,7 +63,10 @@ internal static class TopicBody
     {
         if (name == 3)
         {
-            command = command with { Limits = command.Limits with { OnlyCovered = reader.TokenType == JsonTokenType.True } };
+            command = command with
+            {
+                Limits = command.Limits with { OnlyCovered = reader.TokenType == JsonTokenType.True },
+            };
             return reader.TokenType is JsonTokenType.True or JsonTokenType.False;
         }
 

@@ -4,7 +4,9 @@ using Microsoft.AspNetCore.Routing;
 
 namespace Ordo.Server.Rest;
 
-/// <summary>A problem for requests that no route takes: an unknown path (404), or a method that its path does not know (405).</summary>
+/// <summary>
+/// A problem for requests that no route takes: an unknown path (404), or a method that its path does not know (405).
+/// </summary>
 internal static class UnansweredErrors
 {
     private const string WhatThereIs = "/openapi/v1.json says what there is.";
@@ -32,18 +34,26 @@ internal static class UnansweredErrors
         }
 
         var isWrongMethod = response.StatusCode == StatusCodes.Status405MethodNotAllowed;
-        if (isWrongMethod && response.Headers.Allow.ToString().Split(", ").Contains(HttpMethods.Get, StringComparer.Ordinal))
+        if (
+            isWrongMethod
+            && response.Headers.Allow.ToString().Split(", ").Contains(HttpMethods.Get, StringComparer.Ordinal)
+        )
         {
             response.Headers.Allow = $"{response.Headers.Allow}, {HttpMethods.Head}";
         }
 
-        new Problem(response.StatusCode, isWrongMethod ? "method" : "unknown-path", DetailOf(context.Request, response, isWrongMethod)).Write(response);
+        new Problem(
+            response.StatusCode,
+            isWrongMethod ? "method" : "unknown-path",
+            DetailOf(context.Request, response, isWrongMethod)
+        ).Write(response);
     }
 
-    private static string DetailOf(HttpRequest request, HttpResponse response, bool isWrongMethod) => (request.Path.HasValue, isWrongMethod) switch
-    {
-        (false, _) => $"{request.Method} is not served without a path. {WhatThereIs}", // OPTIONS * and CONNECT.
-        (_, true) => $"{request.Path} does not take {request.Method}, but {response.Headers.Allow}.",
-        _ => $"There is nothing at {request.Path}. {WhatThereIs}",
-    };
+    private static string DetailOf(HttpRequest request, HttpResponse response, bool isWrongMethod) =>
+        (request.Path.HasValue, isWrongMethod) switch
+        {
+            (false, _) => $"{request.Method} is not served without a path. {WhatThereIs}", // OPTIONS * and CONNECT.
+            (_, true) => $"{request.Path} does not take {request.Method}, but {response.Headers.Allow}.",
+            _ => $"There is nothing at {request.Path}. {WhatThereIs}",
+        };
 }

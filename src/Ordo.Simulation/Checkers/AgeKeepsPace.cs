@@ -3,9 +3,9 @@ using Ordo.Machine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// PROMISES 4: the cluster gets older as time passes, whatever a minority of clocks shows: never faster than the fastest monotonic clock of
-/// a member, and without faults hardly slower. It may stand still meanwhile: then things live longer. A member alone has no other clock
-/// than its own, and is not judged by how fast it gets older.
+/// PROMISES 4: the cluster gets older as time passes, whatever a minority of clocks shows: never faster than the
+/// fastest monotonic clock of a member, and without faults hardly slower. It may stand still meanwhile: then things
+/// live longer. A member alone has no other clock than its own, and is not judged by how fast it gets older.
 /// </summary>
 internal sealed class AgeKeepsPace(int members)
 {
@@ -26,7 +26,10 @@ internal sealed class AgeKeepsPace(int members)
         var (start, startMs) = _first.Value;
         if (members > 1 && ageMs - startMs > (Fastest * (now - start).TotalMilliseconds) + SlackMs)
         {
-            throw new Violation(nameof(AgeKeepsPace), $"the cluster got {ageMs - startMs} ms older within {(now - start).TotalMilliseconds:F0} ms");
+            throw new Violation(
+                nameof(AgeKeepsPace),
+                $"the cluster got {ageMs - startMs} ms older within {(now - start).TotalMilliseconds:F0} ms"
+            );
         }
     }
 
@@ -36,9 +39,15 @@ internal sealed class AgeKeepsPace(int members)
     /// <summary>Everything is over.</summary>
     public void Finish()
     {
-        if (_calm is var (start, startMs) && _last.AgeMs - startMs < ((_last.At - start).TotalMilliseconds / 2) - SlackMs)
+        if (
+            _calm is var (start, startMs)
+            && _last.AgeMs - startMs < ((_last.At - start).TotalMilliseconds / 2) - SlackMs
+        )
         {
-            throw new Violation(nameof(AgeKeepsPace), $"the cluster got only {_last.AgeMs - startMs} ms older within {(_last.At - start).TotalMilliseconds:F0} ms without faults");
+            throw new Violation(
+                nameof(AgeKeepsPace),
+                $"the cluster got only {_last.AgeMs - startMs} ms older within {(_last.At - start).TotalMilliseconds:F0} ms without faults"
+            );
         }
     }
 }

@@ -6,15 +6,18 @@ using Ordo.State;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// All checkers of a run, and the one order they measure by: each entry, when the first member delivers it, is applied to a state of their
-/// own, and what comes of it is an <see cref="Execution"/> that ids, exactly-once and reads are judged by.
+/// All checkers of a run, and the one order they measure by: each entry, when the first member delivers it, is applied
+/// to a state of their own, and what comes of it is an <see cref="Execution"/> that ids, exactly-once and reads are
+/// judged by.
 /// </summary>
 internal sealed class Checks
 {
     private readonly OrdoState _measure = new();
     private readonly bool _keepLog;
 
-    /// <param name="keepLog">Whether the members keep the log, so that each entry must be on a majority of their disks.</param>
+    /// <param name="keepLog">
+    /// Whether the members keep the log, so that each entry must be on a majority of their disks.
+    /// </param>
     public Checks(IReadOnlyList<MemberId> members, bool keepLog)
     {
         _keepLog = keepLog;
@@ -93,7 +96,8 @@ internal sealed class Checks
     }
 
     /// <summary>A reader of a topic was told that the history is gone.</summary>
-    public void ToldGone(string topic, TopicPlace from, TopicPage page) => HistoryKept.ToldGone(from, page, _measure.Topics.Find(topic));
+    public void ToldGone(string topic, TopicPlace from, TopicPage page) =>
+        HistoryKept.ToldGone(from, page, _measure.Topics.Find(topic));
 
     private void Execute(in Entry entry, Instant now)
     {
@@ -120,13 +124,14 @@ internal sealed class Checks
         NoteValue(execution);
     }
 
-    private static string? TopicOf(Command command) => command switch
-    {
-        PublishCommand publish => publish.Topic,
-        SetTopicCommand set => set.Topic,
-        SealCheckpointCommand seal => seal.Topic,
-        _ => null,
-    };
+    private static string? TopicOf(Command command) =>
+        command switch
+        {
+            PublishCommand publish => publish.Topic,
+            SetTopicCommand set => set.Topic,
+            SealCheckpointCommand seal => seal.Topic,
+            _ => null,
+        };
 
     private void NoteValue(Execution execution)
     {

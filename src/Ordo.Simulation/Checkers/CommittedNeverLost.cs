@@ -4,8 +4,8 @@ using Ordo.Ordering;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// State Machine Safety and Leader Completeness (Raft, figure 3): what one member delivers at an index every member delivers there, and
-/// whoever becomes leader holds all of it.
+/// State Machine Safety and Leader Completeness (Raft, figure 3): what one member delivers at an index every member
+/// delivers there, and whoever becomes leader holds all of it.
 /// </summary>
 internal sealed class CommittedNeverLost
 {
@@ -23,7 +23,10 @@ internal sealed class CommittedNeverLost
         var content = Hash64.Of(entry.Command.Span, (ulong)entry.Kind);
         if (entry.Index > Last + 1)
         {
-            throw new Violation(nameof(CommittedNeverLost), $"M{member} delivers entry {entry.Index}, and nobody delivered {Last + 1} before");
+            throw new Violation(
+                nameof(CommittedNeverLost),
+                $"M{member} delivers entry {entry.Index}, and nobody delivered {Last + 1} before"
+            );
         }
 
         if (entry.Index == Last + 1)
@@ -36,14 +39,16 @@ internal sealed class CommittedNeverLost
         {
             throw new Violation(
                 nameof(CommittedNeverLost),
-                $"M{member} delivers entry {entry.Index} of term {entry.Term}; the one delivered there before was of term {TermAt(entry.Index)}");
+                $"M{member} delivers entry {entry.Index} of term {entry.Term}; the one delivered there before was of term {TermAt(entry.Index)}"
+            );
         }
 
         return false;
     }
 
     /// <summary>
-    /// A member becomes leader. Terms are enough to compare: entries of the same index and term are equal (<see cref="LogMatching"/>).
+    /// A member becomes leader. Terms are enough to compare: entries of the same index and term are equal
+    /// (<see cref="LogMatching"/>).
     /// </summary>
     /// <param name="member">The member.</param>
     /// <param name="term">The term it leads.</param>
@@ -54,7 +59,9 @@ internal sealed class CommittedNeverLost
         if (Last > cutOff && termAt(Last) != TermAt(Last))
         {
             throw new Violation(
-                nameof(CommittedNeverLost), $"M{member} leads term {term} without entry {Last} of term {TermAt(Last)}, which was delivered before");
+                nameof(CommittedNeverLost),
+                $"M{member} leads term {term} without entry {Last} of term {TermAt(Last)}, which was delivered before"
+            );
         }
     }
 }

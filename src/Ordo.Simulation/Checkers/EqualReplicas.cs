@@ -1,6 +1,8 @@
 namespace Ordo.Simulation;
 
-/// <summary>PROMISES 21: replicas that are at the same offset are equal, and hold each message once, however they came there.</summary>
+/// <summary>
+/// PROMISES 21: replicas that are at the same offset are equal, and hold each message once, however they came there.
+/// </summary>
 internal sealed class EqualReplicas(OffsetsInOrder given)
 {
     private readonly Dictionary<ulong, List<ulong>> _states = [];
@@ -20,7 +22,10 @@ internal sealed class EqualReplicas(OffsetsInOrder given)
 
         if (offset >= states.Count || states[(int)offset] != state)
         {
-            throw new Violation(nameof(EqualReplicas), $"a replica at offset {offset} of topic {topic} is another one than its messages make");
+            throw new Violation(
+                nameof(EqualReplicas),
+                $"a replica at offset {offset} of topic {topic} is another one than its messages make"
+            );
         }
     }
 }

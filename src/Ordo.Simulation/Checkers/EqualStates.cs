@@ -4,8 +4,8 @@ using Ordo.State;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// PROMISES 3: states at the same position have the same hash. The measure is a state that applies the delivered commands one by one and is
-/// never saved, loaded or replaced.
+/// PROMISES 3: states at the same position have the same hash. The measure is a state that applies the delivered
+/// commands one by one and is never saved, loaded or replaced.
 /// </summary>
 internal sealed class EqualStates
 {
@@ -19,12 +19,18 @@ internal sealed class EqualStates
     {
         if (position >= (ulong)_hashes.Count)
         {
-            throw new Violation(nameof(EqualStates), $"M{member} is at position {position}, but only {_hashes.Count - 1} commands were delivered");
+            throw new Violation(
+                nameof(EqualStates),
+                $"M{member} is at position {position}, but only {_hashes.Count - 1} commands were delivered"
+            );
         }
 
         if (_hashes[(int)position] != hash)
         {
-            throw new Violation(nameof(EqualStates), $"M{member} has {hash} at position {position} instead of {_hashes[(int)position]}");
+            throw new Violation(
+                nameof(EqualStates),
+                $"M{member} has {hash} at position {position} instead of {_hashes[(int)position]}"
+            );
         }
     }
 }

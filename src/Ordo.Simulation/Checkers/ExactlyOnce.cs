@@ -4,8 +4,8 @@ using Ordo.State;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// PROMISES 12 to 15: each origin, key and (session, number) is executed once, in the order of its member's numbers; every answer to a
-/// request is that of the one execution; what was refused as not done has no effect.
+/// PROMISES 12 to 15: each origin, key and (session, number) is executed once, in the order of its member's numbers;
+/// every answer to a request is that of the one execution; what was refused as not done has no effect.
 /// </summary>
 internal sealed class ExactlyOnce
 {
@@ -14,7 +14,9 @@ internal sealed class ExactlyOnce
     private readonly Dictionary<(ulong Session, ulong Number), Execution> _sessions = [];
     private readonly Dictionary<(MemberId Member, ulong Boot, string Name, int Count), Balance> _plain = [];
 
-    /// <summary>Requests without key and session at one life of a member: how many took effect, and how many may have.</summary>
+    /// <summary>
+    /// Requests without key and session at one life of a member: how many took effect, and how many may have.
+    /// </summary>
     private sealed class Balance
     {
         public int Executed { get; set; }
@@ -24,14 +26,17 @@ internal sealed class ExactlyOnce
         public int Unknown { get; set; }
     }
 
-    /// <summary>Whose key a command carries: keys of sequences and of topics have nothing to do with each other.</summary>
-    public static (string Name, string Key)? KeyOf(Command command) => command switch
-    {
-        NextCommand { Key: { } key } next => (next.Name, key),
-        IssueCommand { Key: { } key } issue => (issue.Name, key),
-        PublishCommand { Key: { } key } publish => ("/" + publish.Topic, key),
-        _ => null,
-    };
+    /// <summary>
+    /// Whose key a command carries: keys of sequences and of topics have nothing to do with each other.
+    /// </summary>
+    public static (string Name, string Key)? KeyOf(Command command) =>
+        command switch
+        {
+            NextCommand { Key: { } key } next => (next.Name, key),
+            IssueCommand { Key: { } key } issue => (issue.Name, key),
+            PublishCommand { Key: { } key } publish => ("/" + publish.Topic, key),
+            _ => null,
+        };
 
     /// <summary>A command took effect.</summary>
     public void Executed(Execution execution)
@@ -61,7 +66,8 @@ internal sealed class ExactlyOnce
     /// <summary>A keyed request is answered: gives the execution that it must be the answer of.</summary>
     public Execution Told(string name, string key, in CommandResult result)
     {
-        var once = _keys.GetValueOrDefault((name, key)) ?? throw Broken($"key {key} of {name} was answered and never took effect");
+        var once = _keys.GetValueOrDefault((name, key))
+            ?? throw Broken($"key {key} of {name} was answered and never took effect");
         return Same(once, result, $"key {key} of {name}");
     }
 
@@ -69,7 +75,8 @@ internal sealed class ExactlyOnce
     public Execution Told(SessionPlace request, in CommandResult result)
     {
         var what = $"request {request.Number} of session {request.SessionId}";
-        var once = _sessions.GetValueOrDefault((request.SessionId, request.Number)) ?? throw Broken($"{what} was answered and never took effect");
+        var once = _sessions.GetValueOrDefault((request.SessionId, request.Number))
+            ?? throw Broken($"{what} was answered and never took effect");
         return Same(once, result, what);
     }
 
@@ -108,7 +115,8 @@ internal sealed class ExactlyOnce
             {
                 throw Broken(
                     $"of the requests for {count} of {name} at M{member} (boot {boot}) {balance.Acknowledged} were answered and {balance.Unknown} unknown, "
-                    + $"but {balance.Executed} took effect");
+                        + $"but {balance.Executed} took effect"
+                );
             }
         }
     }
@@ -125,7 +133,9 @@ internal sealed class ExactlyOnce
         var result = execution.Result;
         if (result is { Status: CommandStatus.Ok, Repeated: false } && !_keys.TryAdd(key, execution))
         {
-            throw Broken($"key {key.Key} of {key.Name} took effect at position {_keys[key].Position} and again at {execution.Position}");
+            throw Broken(
+                $"key {key.Key} of {key.Name} took effect at position {_keys[key].Position} and again at {execution.Position}"
+            );
         }
 
         if (result is { Status: CommandStatus.Ok, Repeated: true })
@@ -144,10 +154,20 @@ internal sealed class ExactlyOnce
         {
             Told(request, execution.Result);
         }
-        else if (execution.Result.Status is not (CommandStatus.SessionUnknown or CommandStatus.SessionWindow or CommandStatus.AnswerDropped or CommandStatus.TopicsFull)
-            && !_sessions.TryAdd((request.SessionId, request.Number), execution))
+        else if (
+            execution.Result.Status
+                is not (
+                    CommandStatus.SessionUnknown
+                    or CommandStatus.SessionWindow
+                    or CommandStatus.AnswerDropped
+                    or CommandStatus.TopicsFull
+                )
+            && !_sessions.TryAdd((request.SessionId, request.Number), execution)
+        )
         {
-            throw Broken($"request {request.Number} of session {request.SessionId} took effect twice, again at position {execution.Position}");
+            throw Broken(
+                $"request {request.Number} of session {request.SessionId} took effect twice, again at position {execution.Position}"
+            );
         }
     }
 

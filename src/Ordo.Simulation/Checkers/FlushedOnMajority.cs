@@ -5,14 +5,16 @@ using Ordo.Ordering.Raft;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// PROMISES 5 and 19: what is delivered anywhere is flushed on a majority, and what was flushed of it on a member is still there when that
-/// member has started again. It keeps its own account of each disk, from the flushes that ended.
+/// PROMISES 5 and 19: what is delivered anywhere is flushed on a majority, and what was flushed of it on a member is
+/// still there when that member has started again. It keeps its own account of each disk, from the flushes that ended.
 /// </summary>
 internal sealed class FlushedOnMajority
 {
     private readonly Dictionary<MemberId, Account> _disks = []; // A replaced one is another one.
 
-    /// <summary>What one disk holds for certain: everything up to a snapshot, and the terms of the entries behind.</summary>
+    /// <summary>
+    /// What one disk holds for certain: everything up to a snapshot, and the terms of the entries behind.
+    /// </summary>
     private sealed class Account
     {
         public LogIndex Snapshot { get; set; }
@@ -43,19 +45,32 @@ internal sealed class FlushedOnMajority
     }
 
     /// <summary>A record with entries behind an index is flushed.</summary>
-    public void Flushed(MemberId member, LogIndex previous, ReadOnlySpan<Entry> entries) => DiskOf(member).Put(previous, entries);
+    public void Flushed(MemberId member, LogIndex previous, ReadOnlySpan<Entry> entries) =>
+        DiskOf(member).Put(previous, entries);
 
     /// <summary>A snapshot from the leader is durable.</summary>
-    public void Installed(MemberId member, LogIndex index) => DiskOf(member).Snapshot = LogIndex.Max(DiskOf(member).Snapshot, index);
+    public void Installed(MemberId member, LogIndex index) =>
+        DiskOf(member).Snapshot = LogIndex.Max(DiskOf(member).Snapshot, index);
 
     /// <summary>A member delivers an entry as the first.</summary>
-    /// <param name="memberships">Those that may be in force: a leader counts by the newest one, and others hear of that later.</param>
+    /// <param name="memberships">
+    /// Those that may be in force: a leader counts by the newest one, and others hear of that later.
+    /// </param>
     public void Delivered(MemberId member, LogIndex index, Term term, IEnumerable<Membership> memberships)
     {
-        if (!memberships.Any(members => members.Voters.Count(voter => DiskOf(voter).Holds(index, term)) > members.Voters.Count / 2))
+        if (
+            !memberships.Any(members =>
+                members.Voters.Count(voter => DiskOf(voter).Holds(index, term)) > members.Voters.Count / 2
+            )
+        )
         {
-            var holders = _disks.Where(disk => disk.Value.Holds(index, term)).Select(disk => $"M{disk.Key.Value}/{disk.Key.Life}");
-            throw new Violation(nameof(FlushedOnMajority), $"M{member} delivers entry {index} of term {term}, which is flushed on {string.Join(", ", holders)} only");
+            var holders = _disks
+                .Where(disk => disk.Value.Holds(index, term))
+                .Select(disk => $"M{disk.Key.Value}/{disk.Key.Life}");
+            throw new Violation(
+                nameof(FlushedOnMajority),
+                $"M{member} delivers entry {index} of term {term}, which is flushed on {string.Join(", ", holders)} only"
+            );
         }
     }
 
@@ -81,7 +96,9 @@ internal sealed class FlushedOnMajority
             if (!now.Holds(index, term))
             {
                 throw new Violation(
-                    nameof(FlushedOnMajority), $"M{member} started again without entry {index} of term {term}, which was flushed there and delivered");
+                    nameof(FlushedOnMajority),
+                    $"M{member} started again without entry {index} of term {term}, which was flushed there and delivered"
+                );
             }
 
             return; // What comes before is equal as well: the terms of a log only rise (LogMatching).

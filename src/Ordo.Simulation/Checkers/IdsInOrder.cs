@@ -3,8 +3,8 @@ using Ordo.State;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Ids are unique and each is exactly one step after the one before: of every sequence, in the order of execution, from its creation to its
-/// removal. What a client was told is what was given, and nobody else was told the same.
+/// Ids are unique and each is exactly one step after the one before: of every sequence, in the order of execution, from
+/// its creation to its removal. What a client was told is what was given, and nobody else was told the same.
 /// </summary>
 internal sealed class IdsInOrder
 {
@@ -17,10 +17,12 @@ internal sealed class IdsInOrder
     {
         switch (execution.Envelope.Command)
         {
-            case CreateSequenceCommand create when execution.Result is { Status: CommandStatus.Ok, Existed: false, Repeated: false }:
+            case CreateSequenceCommand create
+                when execution.Result is { Status: CommandStatus.Ok, Existed: false, Repeated: false }:
                 _sequences[create.Name] = (create.Start - create.Step, create.Step);
                 break;
-            case RemoveSequenceCommand remove when execution.Result.Status == CommandStatus.Ok && !execution.Result.Repeated:
+            case RemoveSequenceCommand remove
+                when execution.Result.Status == CommandStatus.Ok && !execution.Result.Repeated:
                 _sequences.Remove(remove.Name);
                 break;
             case NextCommand next when execution.GivesIds:
@@ -32,9 +34,16 @@ internal sealed class IdsInOrder
     /// <summary>The execution that gave these ids; it may be told to one request only.</summary>
     public Execution Told(string name, in CommandResult result)
     {
-        if (!_given.TryGetValue((name, result.First), out var execution) || execution.Result.Last != result.Last || execution.Result.Step != result.Step)
+        if (
+            !_given.TryGetValue((name, result.First), out var execution)
+            || execution.Result.Last != result.Last
+            || execution.Result.Step != result.Step
+        )
         {
-            throw new Violation(nameof(IdsInOrder), $"a client was told {result.First}..{result.Last} of {name}, which were never given");
+            throw new Violation(
+                nameof(IdsInOrder),
+                $"a client was told {result.First}..{result.Last} of {name}, which were never given"
+            );
         }
 
         if (!_told.Add(execution.Position))
@@ -52,7 +61,9 @@ internal sealed class IdsInOrder
         if (result.First != last + step || result.Step != step || result.Last != last + (next.Count * step))
         {
             throw new Violation(
-                nameof(IdsInOrder), $"{next.Name} gave {result.First}..{result.Last} at position {execution.Position}, {last} was the last id before");
+                nameof(IdsInOrder),
+                $"{next.Name} gave {result.First}..{result.Last} at position {execution.Position}, {last} was the last id before"
+            );
         }
 
         _sequences[next.Name] = (result.Last, step);

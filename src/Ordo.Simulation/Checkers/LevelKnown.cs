@@ -3,7 +3,9 @@ using Ordo.State;
 
 namespace Ordo.Simulation;
 
-/// <summary>PROMISES 22: the feature level rises only when every member runs a program that knows the new one.</summary>
+/// <summary>
+/// PROMISES 22: the feature level rises only when every member runs a program that knows the new one.
+/// </summary>
 internal sealed class LevelKnown
 {
     private readonly Dictionary<MemberId, int> _known = [];
@@ -31,7 +33,10 @@ internal sealed class LevelKnown
         {
             if (level < to)
             {
-                throw new Violation(nameof(LevelKnown), $"the feature level rose to {to} at position {position}, and M{member} knows only {level}");
+                throw new Violation(
+                    nameof(LevelKnown),
+                    $"the feature level rose to {to} at position {position}, and M{member} knows only {level}"
+                );
             }
         }
     }

@@ -4,8 +4,8 @@ using Ordo.Ordering;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Log Matching (Raft, figure 3): logs that hold an entry of the same term at the same index are equal up to there. By induction it is
-/// enough that such entries are equal and follow entries of the same term.
+/// Log Matching (Raft, figure 3): logs that hold an entry of the same term at the same index are equal up to there. By
+/// induction it is enough that such entries are equal and follow entries of the same term.
 /// </summary>
 internal sealed class LogMatching
 {
@@ -18,10 +18,15 @@ internal sealed class LogMatching
     public void Holds(MemberId member, in Entry entry, Term previous)
     {
         var content = Hash64.Of(entry.Command.Span, (ulong)entry.Kind);
-        if (!_entries.TryAdd((entry.Index, entry.Term), (previous, content)) && _entries[(entry.Index, entry.Term)] != (previous, content))
+        if (
+            !_entries.TryAdd((entry.Index, entry.Term), (previous, content))
+            && _entries[(entry.Index, entry.Term)] != (previous, content)
+        )
         {
             throw new Violation(
-                nameof(LogMatching), $"entry {entry.Index} of term {entry.Term} on M{member} is another one than elsewhere, or follows another term");
+                nameof(LogMatching),
+                $"entry {entry.Index} of term {entry.Term} on M{member} is another one than elsewhere, or follows another term"
+            );
         }
     }
 }

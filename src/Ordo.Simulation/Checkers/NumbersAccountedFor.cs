@@ -3,8 +3,8 @@ using Ordo.State;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Each document gets the next number of the year of its date, no two numbers have the same text, and none is void and given again. At the
-/// end every number ever given is in the register or in an archive, with what became of it.
+/// Each document gets the next number of the year of its date, no two numbers have the same text, and none is void and
+/// given again. At the end every number ever given is in the register or in an archive, with what became of it.
 /// </summary>
 internal sealed class NumbersAccountedFor
 {
@@ -62,9 +62,15 @@ internal sealed class NumbersAccountedFor
         var kept = numbers.ToDictionary(number => number.Text, number => number.Reason is not null);
         foreach (var (number, isVoid) in _given)
         {
-            if (kept.TryGetValue(number, out var seen) ? seen != isVoid : !_written.TryGetValue(number, out seen) || seen != isVoid)
+            if (
+                kept.TryGetValue(number, out var seen)
+                    ? seen != isVoid
+                    : !_written.TryGetValue(number, out seen) || seen != isVoid
+            )
             {
-                throw Broken($"{number}, {(isVoid ? "void" : "issued")}, is lost: the register {(kept.ContainsKey(number) ? "has it otherwise" : "does not have it, nor an archive")}");
+                throw Broken(
+                    $"{number}, {(isVoid ? "void" : "issued")}, is lost: the register {(kept.ContainsKey(number) ? "has it otherwise" : "does not have it, nor an archive")}"
+                );
             }
         }
 
@@ -78,9 +84,18 @@ internal sealed class NumbersAccountedFor
     {
         var date = result.Form!.Date;
         var (last, before) = _years.GetValueOrDefault(date.Year);
-        if (date.Year != issue.Date.Year || date < issue.Date || date < before || result.First != last + 1 || result.Last != last + issue.Count || _closed.Contains($"{date.Year}"))
+        if (
+            date.Year != issue.Date.Year
+            || date < issue.Date
+            || date < before
+            || result.First != last + 1
+            || result.Last != last + issue.Count
+            || _closed.Contains($"{date.Year}")
+        )
         {
-            throw Broken($"{issue} got {result.First}..{result.Last} dated {date:O} at position {position}; {last} of {before:O} was the last number of that year before");
+            throw Broken(
+                $"{issue} got {result.First}..{result.Last} dated {date:O} at position {position}; {last} of {before:O} was the last number of that year before"
+            );
         }
 
         _years[date.Year] = (result.Last, date);

@@ -3,8 +3,12 @@ using Ordo.State;
 
 namespace Ordo.Simulation;
 
-/// <summary>PROMISES 19: the messages of a topic get the offsets 1, 2, 3 … from its creation to its removal, each message once.</summary>
-/// <remarks>No two publications say the same, so that a text that is there twice was applied twice, whatever made that so.</remarks>
+/// <summary>
+/// PROMISES 19: the messages of a topic get the offsets 1, 2, 3 … from its creation to its removal, each message once.
+/// </summary>
+/// <remarks>
+/// No two publications say the same, so that a text that is there twice was applied twice, whatever made that so.
+/// </remarks>
 internal sealed class OffsetsInOrder
 {
     private readonly Dictionary<string, List<string>> _topics = [];
@@ -15,7 +19,9 @@ internal sealed class OffsetsInOrder
 
     /// <summary>The message that got an offset in one life of a topic; null when none did.</summary>
     public string? At(ulong topic, long offset) =>
-        _byId.TryGetValue(topic, out var messages) && offset >= 1 && offset <= messages.Count ? messages[(int)offset - 1] : null;
+        _byId.TryGetValue(topic, out var messages) && offset >= 1 && offset <= messages.Count
+            ? messages[(int)offset - 1]
+            : null;
 
     /// <summary>A command took effect.</summary>
     public void Executed(Execution execution)
@@ -34,7 +40,11 @@ internal sealed class OffsetsInOrder
                 _topics.Remove(remove.Topic);
                 break;
             case PublishCommand publish:
-                Published(_topics.GetValueOrDefault(publish.Topic) ?? Created(publish.Topic, execution.Position), publish, execution);
+                Published(
+                    _topics.GetValueOrDefault(publish.Topic) ?? Created(publish.Topic, execution.Position),
+                    publish,
+                    execution
+                );
                 break;
         }
     }
@@ -45,7 +55,9 @@ internal sealed class OffsetsInOrder
         var execution = _published.GetValueOrDefault(TextOf(publish.Messages[0].Data));
         return execution is not null && execution.Result.First == result.First && execution.Result.Last == result.Last
             ? execution
-            : throw Broken($"a client was told {result.First}..{result.Last} of {publish.Topic}, which its messages did not get");
+            : throw Broken(
+                $"a client was told {result.First}..{result.Last} of {publish.Topic}, which its messages did not get"
+            );
     }
 
     private static Violation Broken(string what) => new(nameof(OffsetsInOrder), what);
@@ -57,7 +69,9 @@ internal sealed class OffsetsInOrder
         var result = execution.Result;
         if (result.First != messages.Count + 1 || result.Last != messages.Count + publish.Messages.Count)
         {
-            throw Broken($"{publish.Topic} gave {result.First}..{result.Last} at position {execution.Position}, {messages.Count} was the last offset before");
+            throw Broken(
+                $"{publish.Topic} gave {result.First}..{result.Last} at position {execution.Position}, {messages.Count} was the last offset before"
+            );
         }
 
         foreach (var message in publish.Messages)
@@ -65,7 +79,9 @@ internal sealed class OffsetsInOrder
             var text = TextOf(message.Data);
             if (!_published.TryAdd(text, execution))
             {
-                throw Broken($"message {text} took effect at position {_published[text].Position} and again at {execution.Position}");
+                throw Broken(
+                    $"message {text} took effect at position {_published[text].Position} and again at {execution.Position}"
+                );
             }
 
             messages.Add(text);

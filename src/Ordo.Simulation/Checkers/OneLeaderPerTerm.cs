@@ -4,8 +4,8 @@ using Ordo.Ordering;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Election Safety (Raft, figure 3): at most one member leads in a term, in one of its lives; and each member votes for one candidate in a
-/// term.
+/// Election Safety (Raft, figure 3): at most one member leads in a term, in one of its lives; and each member votes for
+/// one candidate in a term.
 /// </summary>
 internal sealed class OneLeaderPerTerm
 {
@@ -19,7 +19,9 @@ internal sealed class OneLeaderPerTerm
         {
             var (first, firstBoot) = _leaders[term];
             throw new Violation(
-                nameof(OneLeaderPerTerm), $"term {term} is led by M{first} (boot {firstBoot}) and by M{member} (boot {boot})");
+                nameof(OneLeaderPerTerm),
+                $"term {term} is led by M{first} (boot {firstBoot}) and by M{member} (boot {boot})"
+            );
         }
     }
 
@@ -29,7 +31,9 @@ internal sealed class OneLeaderPerTerm
         if (!_votes.TryAdd((term, voter), candidate) && _votes[(term, voter)] != candidate)
         {
             throw new Violation(
-                nameof(OneLeaderPerTerm), $"M{voter} voted for M{_votes[(term, voter)]} and for M{candidate} in term {term}");
+                nameof(OneLeaderPerTerm),
+                $"M{voter} voted for M{_votes[(term, voter)]} and for M{candidate} in term {term}"
+            );
         }
     }
 }

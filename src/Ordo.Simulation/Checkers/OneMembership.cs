@@ -5,8 +5,8 @@ using Ordo.Ordering.Raft;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// One membership follows another, each by one vote at most, so that any two majorities of neighbours have a member in common (thesis
-/// §4.1); and no life of a member comes back.
+/// One membership follows another, each by one vote at most, so that any two majorities of neighbours have a member in
+/// common (thesis §4.1); and no life of a member comes back.
 /// </summary>
 internal sealed class OneMembership(IReadOnlyList<MemberId> members)
 {
@@ -14,7 +14,9 @@ internal sealed class OneMembership(IReadOnlyList<MemberId> members)
     private readonly List<Membership> _seen = [];
     private Membership _last = new(members);
 
-    /// <summary>The last one that was delivered, and those that were in some log and may come next: a leader counts by its own.</summary>
+    /// <summary>
+    /// The last one that was delivered, and those that were in some log and may come next: a leader counts by its own.
+    /// </summary>
     public IEnumerable<Membership> Possible => [_last, .. _seen.Where(_last.IsStepFrom)];
 
     /// <summary>Who takes part, by what was delivered.</summary>
@@ -40,13 +42,19 @@ internal sealed class OneMembership(IReadOnlyList<MemberId> members)
         var changed = Membership.Read(entry.Command.Span);
         if (!changed.IsStepFrom(_last))
         {
-            throw new Violation(nameof(OneMembership), $"M{member} delivers entry {entry.Index}, which changes more than one vote");
+            throw new Violation(
+                nameof(OneMembership),
+                $"M{member} delivers entry {entry.Index}, which changes more than one vote"
+            );
         }
 
         _gone.UnionWith(_last.All.Except(changed.All));
         if (changed.All.FirstOrDefault(_gone.Contains) is { IsNone: false } back)
         {
-            throw new Violation(nameof(OneMembership), $"entry {entry.Index} brings a life of M{back} back that had ended");
+            throw new Violation(
+                nameof(OneMembership),
+                $"entry {entry.Index} brings a life of M{back} back that had ended"
+            );
         }
 
         _last = changed;

@@ -1,8 +1,8 @@
 namespace Ordo.Simulation;
 
 /// <summary>
-/// A read, linearizable or local, sees what the sequence held at the position it was answered from; a local one never falls back on one
-/// member's life.
+/// A read, linearizable or local, sees what the sequence held at the position it was answered from; a local one never
+/// falls back on one member's life.
 /// </summary>
 internal sealed class ReadValues
 {
@@ -26,7 +26,10 @@ internal sealed class ReadValues
         var there = At(name, position);
         if (there != last)
         {
-            throw new Violation(nameof(ReadValues), $"a read of {name} saw {Text(last)} at position {position}, it was {Text(there)}");
+            throw new Violation(
+                nameof(ReadValues),
+                $"a read of {name} saw {Text(last)} at position {position}, it was {Text(there)}"
+            );
         }
     }
 
@@ -35,7 +38,10 @@ internal sealed class ReadValues
     {
         if (_seen.TryGetValue(life, out var before) && position < before)
         {
-            throw new Violation(nameof(ReadValues), $"{life} answered a local read from position {position} after one from {before}");
+            throw new Violation(
+                nameof(ReadValues),
+                $"{life} answered a local read from position {position} after one from {before}"
+            );
         }
 
         _seen[life] = position;
@@ -48,7 +54,8 @@ internal sealed class ReadValues
             return null;
         }
 
-        int low = 0, high = values.Count;
+        int low = 0,
+            high = values.Count;
         while (low < high)
         {
             var middle = (low + high) / 2;

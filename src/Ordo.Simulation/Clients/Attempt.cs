@@ -5,8 +5,8 @@ using Ordo.State;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// One try of one request at one member, from the moment the client sends it until it knows how it ended. It ends once, whatever the member
-/// says later.
+/// One try of one request at one member, from the moment the client sends it until it knows how it ended. It ends once,
+/// whatever the member says later.
 /// </summary>
 internal abstract class Attempt(World world, Host target)
 {

@@ -5,8 +5,8 @@ using Ordo.State;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// One client: it asks, waits for the end, thinks, and asks again, until the run closes. It prefers one member and goes to others now and
-/// then.
+/// One client: it asks, waits for the end, thinks, and asks again, until the run closes. It prefers one member and goes
+/// to others now and then.
 /// </summary>
 internal abstract class Client
 {
@@ -64,7 +64,8 @@ internal abstract class Client
     }
 
     /// <summary>Tries something again after a while.</summary>
-    protected void Again(Action what) => World.Events.After(Random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(150)), what);
+    protected void Again(Action what) =>
+        World.Events.After(Random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(150)), what);
 
     /// <summary>A member to ask: often the own one, sometimes the one on which a fault is, else any.</summary>
     protected Host Pick()
@@ -79,30 +80,44 @@ internal abstract class Client
     }
 
     /// <summary>A sequence that is never removed: one for all clients, or this client's own.</summary>
-    protected string PickName() => Random.Below(3) switch
-    {
-        var shared and < 2 => Shared[shared],
-        _ => $"own-{Number}",
-    };
+    protected string PickName() =>
+        Random.Below(3) switch
+        {
+            var shared and < 2 => Shared[shared],
+            _ => $"own-{Number}",
+        };
 
     protected int PickCount() => Random.Chance(0.6) ? 1 : (int)Random.Between(2, 5);
 
     /// <summary>Messages that nobody else publishes, for a topic that is never removed unless one is given.</summary>
     protected PublishCommand PickPublication(string? topic = null, string? key = null) =>
-        new(topic ?? (Random.Chance(0.5) ? News : Ledger), [.. Enumerable.Range(0, PickCount()).Select(_ => PickMessage())], Key: key);
+        new(
+            topic ?? (Random.Chance(0.5) ? News : Ledger),
+            [.. Enumerable.Range(0, PickCount()).Select(_ => PickMessage())],
+            Key: key
+        );
 
     protected MessageContent PickMessage() =>
-        new(Encoding.ASCII.GetBytes($"{(Random.Chance(0.01) ? "!" : "")}{Number}.{++_messages}"), Random.Chance(0.1) ? "text/plain" : "");
+        new(
+            Encoding.ASCII.GetBytes($"{(Random.Chance(0.01) ? "!" : "")}{Number}.{++_messages}"),
+            Random.Chance(0.1) ? "text/plain" : ""
+        );
 
-    protected TopicLimits PickLimits() => Random.Below(3) switch
-    {
-        0 => new TopicLimits(MaxMessages: Random.Between(1, 100)),
-        1 => new TopicLimits(MaxBytes: Random.Between(100, 4000)),
-        _ => new TopicLimits(MaxMessages: 100, MaxAgeMs: Random.Between(100, 10_000)),
-    };
+    protected TopicLimits PickLimits() =>
+        Random.Below(3) switch
+        {
+            0 => new TopicLimits(MaxMessages: Random.Between(1, 100)),
+            1 => new TopicLimits(MaxBytes: Random.Between(100, 4000)),
+            _ => new TopicLimits(MaxMessages: 100, MaxAgeMs: Random.Between(100, 10_000)),
+        };
 
-    protected TimeSpan PickDeadline() => TimeSpan.FromMilliseconds(Random.Chance(0.1) ? Random.Between(1, 50) : Random.Between(500, 5000));
+    protected TimeSpan PickDeadline() =>
+        TimeSpan.FromMilliseconds(Random.Chance(0.1) ? Random.Between(1, 50) : Random.Between(500, 5000));
 
-    protected void Try(Host target, Command command, SessionPlace? session, Action<CommandAttempt, Ending, CommandResult> ended) =>
-        new CommandAttempt(World, target, command, session, ended).Start(PickDeadline());
+    protected void Try(
+        Host target,
+        Command command,
+        SessionPlace? session,
+        Action<CommandAttempt, Ending, CommandResult> ended
+    ) => new CommandAttempt(World, target, command, session, ended).Start(PickDeadline());
 }

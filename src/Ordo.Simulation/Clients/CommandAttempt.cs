@@ -19,8 +19,12 @@ internal enum Ending
 
 /// <summary>One try of a command.</summary>
 internal sealed class CommandAttempt(
-    World world, Host target, Command command, SessionPlace? session, Action<CommandAttempt, Ending, CommandResult> ended)
-    : Attempt(world, target), ICommandCaller
+    World world,
+    Host target,
+    Command command,
+    SessionPlace? session,
+    Action<CommandAttempt, Ending, CommandResult> ended
+) : Attempt(world, target), ICommandCaller
 {
     public Command Command => command;
 
@@ -54,7 +58,9 @@ internal sealed class CommandAttempt(
         counters.CommandsUnknown += ending == Ending.Unknown ? 1 : 0;
         counters.TopicsFull += result.Status == CommandStatus.TopicsFull ? 1 : 0;
         counters.Repeated += result.Repeated ? 1 : 0;
-        World.Trace.Line($"#{Number} {command} {session} at M{Target.Id}: {ending} {result.Status} {result.First}..{result.Last}");
+        World.Trace.Line(
+            $"#{Number} {command} {session} at M{Target.Id}: {ending} {result.Status} {result.First}..{result.Last}"
+        );
         World.Watch.OnEnded?.Invoke(this, ending, result);
         ended(this, ending, result);
     }

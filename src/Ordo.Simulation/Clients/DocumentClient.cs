@@ -3,8 +3,8 @@ using Ordo.State;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Numbers documents at the turn of a year, by a clock of its own that is some time off. Some orders fail for good, so that their numbers
-/// are void; now and then the register is archived, or the old year closed for a while.
+/// Numbers documents at the turn of a year, by a clock of its own that is some time off. Some orders fail for good, so
+/// that their numbers are void; now and then the register is archived, or the old year closed for a while.
 /// </summary>
 internal sealed class DocumentClient : Client
 {
@@ -25,7 +25,15 @@ internal sealed class DocumentClient : Client
     {
         if (!_isCreated)
         {
-            Order(new CreateRegisterCommand(Invoices, "INV-{yyyy}-{id:000}", new PeriodRule(PeriodKind.Year), IsChronological: true), _ => _isCreated = true);
+            Order(
+                new CreateRegisterCommand(
+                    Invoices,
+                    "INV-{yyyy}-{id:000}",
+                    new PeriodRule(PeriodKind.Year),
+                    IsChronological: true
+                ),
+                _ => _isCreated = true
+            );
             return;
         }
 
@@ -33,7 +41,11 @@ internal sealed class DocumentClient : Client
         {
             case < 2 when _issued.Count > 0:
                 var (command, text) = _issued[Random.Below(_issued.Count)];
-                Order(new VoidNumberCommand(Invoices, text, "paid elsewhere"), _ => { }, then: () => Issue(command, floor: 0));
+                Order(
+                    new VoidNumberCommand(Invoices, text, "paid elsewhere"),
+                    _ => { },
+                    then: () => Issue(command, floor: 0)
+                );
                 break;
             case 2 when _issued.Count > 0:
                 Issue(_issued[Random.Below(_issued.Count)].Command with { Date = Today() }, floor: 0);
@@ -42,19 +54,29 @@ internal sealed class DocumentClient : Client
                 Archive();
                 break;
             case 4 when Random.Chance(0.2):
-                Order(new ClosePeriodCommand(Invoices, "2026"), _ => { }, then: () => Order(new ClosePeriodCommand(Invoices, "2026", IsClosed: false), _ => { }));
+                Order(
+                    new ClosePeriodCommand(Invoices, "2026"),
+                    _ => { },
+                    then: () => Order(new ClosePeriodCommand(Invoices, "2026", IsClosed: false), _ => { })
+                );
                 break;
             default:
-                Issue(new IssueCommand(Invoices, Today(), Random.Chance(0.8) ? 1 : 3, $"{Number}-{++_documents}"), World.Checks.RealTime.Answered);
+                Issue(
+                    new IssueCommand(Invoices, Today(), Random.Chance(0.8) ? 1 : 3, $"{Number}-{++_documents}"),
+                    World.Checks.RealTime.Answered
+                );
                 break;
         }
     }
 
-    private DateOnly Today() => World.Events.Now - default(Machine.Instant) + _wrongBy < NewYear ? LastDay : LastDay.AddDays(1);
+    private DateOnly Today() =>
+        World.Events.Now - default(Machine.Instant) + _wrongBy < NewYear ? LastDay : LastDay.AddDays(1);
 
-    /// <summary>Asks until there is an answer: the same key gets the same numbers, whatever the date is by then.</summary>
-    /// <param name="floor">What was answered to anybody when the first attempt began; 0 when an earlier request has got the
-    /// numbers.</param>
+    /// <summary>
+    /// Asks until there is an answer: the same key gets the same numbers, whatever the date is by then.
+    /// </summary>
+    /// <param name="floor">What was answered to anybody when the first attempt began; 0 when an earlier request has got
+    /// the numbers.</param>
     private void Issue(IssueCommand command, ulong floor)
     {
         Try(Pick(), command, session: null, (_, ending, result) =>
@@ -77,32 +99,38 @@ internal sealed class DocumentClient : Client
     }
 
     /// <summary>
-    /// Writes down what a member has, and only then has it removed; whatever goes wrong on the way, there will be another archive.
+    /// Writes down what a member has, and only then has it removed; whatever goes wrong on the way, there will be
+    /// another archive.
     /// </summary>
-    private void Archive() => new StateAttempt(
-        World,
-        Pick(),
-        state =>
-        {
-            var (numbers, place) = (new List<NumberView>(), default(RegisterPlace));
-            while (state.Registers.Read(Invoices, new RegisterQuery(), place, state.Position, limit: 50).Page is { } page)
+    private void Archive() =>
+        new StateAttempt(
+            World,
+            Pick(),
+            state =>
             {
-                numbers.AddRange(page.Numbers);
-                place = page.Next;
-                if (page.IsLast)
+                var (numbers, place) = (new List<NumberView>(), default(RegisterPlace));
+                while (
+                    state.Registers.Read(Invoices, new RegisterQuery(), place, state.Position, limit: 50).Page
+                        is { } page
+                )
                 {
-                    break;
+                    numbers.AddRange(page.Numbers);
+                    place = page.Next;
+                    if (page.IsLast)
+                    {
+                        break;
+                    }
                 }
-            }
 
-            return () =>
-            {
-                World.Checks.Numbers.Written(numbers);
-                Remove(new ArchiveCommand(Invoices, "", place.Position));
-            };
-        },
-        Think,
-        local: Random.Chance(0.5)).Start(PickDeadline());
+                return () =>
+                {
+                    World.Checks.Numbers.Written(numbers);
+                    Remove(new ArchiveCommand(Invoices, "", place.Position));
+                };
+            },
+            Think,
+            local: Random.Chance(0.5)
+        ).Start(PickDeadline());
 
     private void Remove(ArchiveCommand archive)
     {
@@ -119,16 +147,17 @@ internal sealed class DocumentClient : Client
         });
     }
 
-    private void Order(Command command, Action<CommandResult> done, Action? then = null) => Try(Pick(), command, session: null, (_, ending, result) =>
-    {
-        if (ending == Ending.Answered)
+    private void Order(Command command, Action<CommandResult> done, Action? then = null) =>
+        Try(Pick(), command, session: null, (_, ending, result) =>
         {
-            done(result);
-            (then ?? Think)();
-        }
-        else
-        {
-            Think();
-        }
-    });
+            if (ending == Ending.Answered)
+            {
+                done(result);
+                (then ?? Think)();
+            }
+            else
+            {
+                Think();
+            }
+        });
 }

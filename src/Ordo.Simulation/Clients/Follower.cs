@@ -24,7 +24,9 @@ internal abstract class Follower(World world, int number, string topic) : Client
 
     /// <summary>Reads at the member that it follows.</summary>
     protected void Read(Func<TopicTable, Action> read, bool local = true) =>
-        new StateAttempt(World, _member ??= Pick(), state => read(state.Topics), GoElsewhere, local).Start(PickDeadline());
+        new StateAttempt(World, _member ??= Pick(), state => read(state.Topics), GoElsewhere, local).Start(
+            PickDeadline()
+        );
 
     /// <summary>Messages came.</summary>
     protected abstract void Take(TopicPage page);

@@ -3,8 +3,8 @@ using Ordo.State;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Asks for ids with a key, and tries again, here or elsewhere, also twice at the same instant, until there is an answer. Later it asks for
-/// old keys again, and now and then wrongly uses one for another request.
+/// Asks for ids with a key, and tries again, here or elsewhere, also twice at the same instant, until there is an
+/// answer. Later it asks for old keys again, and now and then wrongly uses one for another request.
 /// </summary>
 internal sealed class KeyedClient(World world, int number) : Client(world, number)
 {
@@ -117,29 +117,33 @@ internal sealed class KeyedClient(World world, int number) : Client(world, numbe
     }
 
     private void Repeat(Command command) => Try(Pick(), command, session: null, (_, ending, result) =>
-    {
-        if (ending == Ending.Answered)
         {
-            Answered(command, floor: 0, result);
-        }
+            if (ending == Ending.Answered)
+            {
+                Answered(command, floor: 0, result);
+            }
 
-        Think();
-    });
+            Think();
+        });
 
     private void Misuse(Command command) => Try(Pick(), Other(command), session: null, (_, ending, result) =>
-    {
-        if (ending == Ending.Answered && result.Status != CommandStatus.KeyReused)
         {
-            throw new Violation(nameof(ExactlyOnce), $"the key of {command} was used for another request and answered {result.Status}");
-        }
+            if (ending == Ending.Answered && result.Status != CommandStatus.KeyReused)
+            {
+                throw new Violation(
+                    nameof(ExactlyOnce),
+                    $"the key of {command} was used for another request and answered {result.Status}"
+                );
+            }
 
-        Think();
-    });
+            Think();
+        });
 
-    private Command Other(Command command) => command switch
-    {
-        NextCommand next => next with { Count = next.Count + 1 },
-        PublishCommand publish => publish with { Messages = [PickMessage()] },
-        _ => command,
-    };
+    private Command Other(Command command) =>
+        command switch
+        {
+            NextCommand next => next with { Count = next.Count + 1 },
+            PublishCommand publish => publish with { Messages = [PickMessage()] },
+            _ => command,
+        };
 }

@@ -22,14 +22,18 @@ internal sealed class PlainClient(World world, int number) : Client(world, numbe
     }
 
     private void Publish(PublishCommand command) => Try(Pick(), command, session: null, (attempt, ending, result) =>
-    {
-        if (ending == Ending.Answered && result.Status == CommandStatus.Ok)
         {
-            World.Checks.RealTime.CommandAnswered(attempt.Floor, World.Checks.Offsets.Told(command, result).Position, $"a publication to {command.Topic}");
-        }
+            if (ending == Ending.Answered && result.Status == CommandStatus.Ok)
+            {
+                World.Checks.RealTime.CommandAnswered(
+                    attempt.Floor,
+                    World.Checks.Offsets.Told(command, result).Position,
+                    $"a publication to {command.Topic}"
+                );
+            }
 
-        Think();
-    });
+            Think();
+        });
 
     private void Ended(CommandAttempt attempt, NextCommand command, Ending ending, in CommandResult result)
     {
@@ -37,7 +41,11 @@ internal sealed class PlainClient(World world, int number) : Client(world, numbe
         if (ending == Ending.Answered)
         {
             var execution = checks.Ids.Told(command.Name, result);
-            checks.RealTime.CommandAnswered(attempt.Floor, execution.Position, $"{result.First}..{result.Last} of {command.Name}");
+            checks.RealTime.CommandAnswered(
+                attempt.Floor,
+                execution.Position,
+                $"{result.First}..{result.Last} of {command.Name}"
+            );
         }
 
         if (ending != Ending.NotDone && attempt.Boot > 0)

@@ -5,7 +5,9 @@ using Ordo.State;
 namespace Ordo.Simulation;
 
 /// <summary>One read of a sequence at one member.</summary>
-internal sealed class ReadAttempt(World world, Host target, string name, bool local, Action ended) : Attempt(world, target), IReadCaller
+internal sealed class ReadAttempt(World world, Host target, string name, bool local, Action ended)
+    : Attempt(world, target),
+        IReadCaller
 {
     private readonly bool _duringFault = world.Faults.IsFaultyLeader(target.Id);
 

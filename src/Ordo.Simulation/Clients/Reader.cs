@@ -1,6 +1,8 @@
 namespace Ordo.Simulation;
 
-/// <summary>Reads sequences, mostly linearizably, and more often than others at the member on which a fault is.</summary>
+/// <summary>
+/// Reads sequences, mostly linearizably, and more often than others at the member on which a fault is.
+/// </summary>
 internal sealed class Reader(World world, int number) : Client(world, number)
 {
     protected override void Ask()

@@ -5,7 +5,8 @@ using Ordo.State;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// A small object that the messages of a topic make. At times it saves a checkpoint, or is lost and begins from the newest one.
+/// A small object that the messages of a topic make. At times it saves a checkpoint, or is lost and begins from the
+/// newest one.
 /// </summary>
 /// <remarks>It cannot apply messages that begin with <c>!</c>, and has them skipped.</remarks>
 internal sealed class Replica(World world, int number) : Follower(world, number, Ledger)
@@ -15,7 +16,8 @@ internal sealed class Replica(World world, int number) : Follower(world, number,
     private ulong _state;
 
     /// <summary>What a message makes of the object.</summary>
-    public static ulong Apply(ulong state, string message) => message[0] == '!' ? state : Hash64.Of(Encoding.ASCII.GetBytes(message), state);
+    public static ulong Apply(ulong state, string message) =>
+        message[0] == '!' ? state : Hash64.Of(Encoding.ASCII.GetBytes(message), state);
 
     protected override void Take(TopicPage page)
     {
@@ -59,7 +61,8 @@ internal sealed class Replica(World world, int number) : Follower(world, number,
             return;
         }
 
-        // Only from the first checkpoint on may the topic have limits: before, they would let go what no replica has seen.
+        // Only from the first checkpoint on may the topic have limits: before, they would let go what no replica has
+        // seen.
         Order(new SealCheckpointCommand(Topic, upload, Parts, Place.Next - 1), () =>
         {
             World.Counters.Checkpoints++;
@@ -68,22 +71,23 @@ internal sealed class Replica(World world, int number) : Follower(world, number,
     }
 
     private void Order(Command command, Action then) => Try(Pick(), command, session: null, (_, ending, result) =>
-    {
-        if (ending == Ending.Answered && result.Status == CommandStatus.Ok)
         {
-            then();
-        }
-        else
-        {
-            Think();
-        }
-    });
+            if (ending == Ending.Answered && result.Status == CommandStatus.Ok)
+            {
+                then();
+            }
+            else
+            {
+                Think();
+            }
+        });
 
-    private void Load() => Read(topics =>
-    {
-        var checkpoint = topics.FindCheckpoint(Topic);
-        return () => Begin(checkpoint);
-    });
+    private void Load() =>
+        Read(topics =>
+        {
+            var checkpoint = topics.FindCheckpoint(Topic);
+            return () => Begin(checkpoint);
+        });
 
     private void Begin(TopicCheckpoint? checkpoint)
     {

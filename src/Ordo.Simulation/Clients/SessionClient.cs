@@ -3,8 +3,9 @@ using Ordo.State;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Opens a session and asks within it, up to three requests at once, each again until it is answered. It creates and removes sequences of
-/// its own too: the session makes also that exactly once. Now and then it closes the session and opens another.
+/// Opens a session and asks within it, up to three requests at once, each again until it is answered. It creates and
+/// removes sequences of its own too: the session makes also that exactly once. Now and then it closes the session and
+/// opens another.
 /// </summary>
 internal sealed class SessionClient(World world, int number) : Client(world, number)
 {
@@ -48,27 +49,27 @@ internal sealed class SessionClient(World world, int number) : Client(world, num
     }
 
     private void Open() => Try(Pick(), new OpenSessionCommand(), session: null, (attempt, ending, result) =>
-    {
-        if (ending == Ending.Answered)
         {
-            World.Checks.RealTime.CommandAnswered(attempt.Floor, result.SessionId, "the opening of a session");
-            _session = result.SessionId;
-            _lastNumber = 0;
-        }
-        else if (IsClosing)
-        {
-            Again(Open);
-            return;
-        }
+            if (ending == Ending.Answered)
+            {
+                World.Checks.RealTime.CommandAnswered(attempt.Floor, result.SessionId, "the opening of a session");
+                _session = result.SessionId;
+                _lastNumber = 0;
+            }
+            else if (IsClosing)
+            {
+                Again(Open);
+                return;
+            }
 
-        Think();
-    });
+            Think();
+        });
 
     private void Close() => Try(Pick(), new CloseSessionCommand(_session), session: null, (_, _, _) =>
-    {
-        _session = 0; // Closed or not, it is not used any more.
-        Think();
-    });
+        {
+            _session = 0; // Closed or not, it is not used any more.
+            Think();
+        });
 
     private void Begin()
     {
@@ -118,7 +119,10 @@ internal sealed class SessionClient(World world, int number) : Client(world, num
     {
         if (result.Status is CommandStatus.SessionUnknown or CommandStatus.SessionWindow or CommandStatus.AnswerDropped)
         {
-            throw new Violation(nameof(ExactlyOnce), $"request {place.Number} of session {place.SessionId} was answered {result.Status}");
+            throw new Violation(
+                nameof(ExactlyOnce),
+                $"request {place.Number} of session {place.SessionId} was answered {result.Status}"
+            );
         }
 
         request.IsAnswered = true;
@@ -128,17 +132,22 @@ internal sealed class SessionClient(World world, int number) : Client(world, num
         }
 
         var execution = World.Checks.Once.Told(place, result);
-        World.Checks.RealTime.CommandAnswered(request.Floor, execution.Position, $"request {place.Number} of session {place.SessionId}");
+        World.Checks.RealTime.CommandAnswered(
+            request.Floor,
+            execution.Position,
+            $"request {place.Number} of session {place.SessionId}"
+        );
     }
 
-    private Command PickTopicCommand() => Random.Below(12) switch
-    {
-        0 => new SetTopicCommand(Brief, PickLimits(), Change: Random.Chance(0.5)),
-        1 => new RemoveTopicCommand(Brief),
-        2 => new SetTopicCommand(News, PickLimits(), Change: true),
-        < 7 => PickPublication(Brief),
-        _ => PickPublication(),
-    };
+    private Command PickTopicCommand() =>
+        Random.Below(12) switch
+        {
+            0 => new SetTopicCommand(Brief, PickLimits(), Change: Random.Chance(0.5)),
+            1 => new RemoveTopicCommand(Brief),
+            2 => new SetTopicCommand(News, PickLimits(), Change: true),
+            < 7 => PickPublication(Brief),
+            _ => PickPublication(),
+        };
 
     private Command PickCommand()
     {

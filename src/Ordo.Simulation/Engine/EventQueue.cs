@@ -3,7 +3,8 @@ using Ordo.Machine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Simulated time: what is to happen, in the order of its instant and, at the same instant, of its arrival. Nothing else makes time pass.
+/// Simulated time: what is to happen, in the order of its instant and, at the same instant, of its arrival. Nothing
+/// else makes time pass.
 /// </summary>
 public sealed class EventQueue
 {
@@ -13,7 +14,9 @@ public sealed class EventQueue
     /// <summary>The instant of the event that runs now, from 0.</summary>
     public Instant Now { get; private set; }
 
-    /// <summary>How many events have run: a second name for a place in a run, exact where several share an instant.</summary>
+    /// <summary>
+    /// How many events have run: a second name for a place in a run, exact where several share an instant.
+    /// </summary>
     public long Executed { get; private set; }
 
     /// <summary>Lets something happen at an instant; at once when that has passed.</summary>
@@ -23,7 +26,9 @@ public sealed class EventQueue
     /// <summary>Lets something happen after a span.</summary>
     public void After(TimeSpan span, Action what) => At(Now + span, what);
 
-    /// <summary>Runs the next event that is due before an instant; false when there is none, and then it is that instant.</summary>
+    /// <summary>
+    /// Runs the next event that is due before an instant; false when there is none, and then it is that instant.
+    /// </summary>
     public bool RunNext(Instant before)
     {
         if (!_waiting.TryPeek(out _, out var due) || due.Microseconds >= before.Microseconds)
@@ -41,6 +46,8 @@ public sealed class EventQueue
     private readonly record struct Due(long Microseconds, long Arrival) : IComparable<Due>
     {
         public int CompareTo(Due other) =>
-            Microseconds != other.Microseconds ? Microseconds.CompareTo(other.Microseconds) : Arrival.CompareTo(other.Arrival);
+            Microseconds != other.Microseconds
+                ? Microseconds.CompareTo(other.Microseconds)
+                : Arrival.CompareTo(other.Arrival);
     }
 }

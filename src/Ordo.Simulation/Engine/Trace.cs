@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// The story of a run, one line per thing that happened. It is written when a failing seed is replayed; otherwise it costs one comparison
-/// per line.
+/// The story of a run, one line per thing that happened. It is written when a failing seed is replayed; otherwise it
+/// costs one comparison per line.
 /// </summary>
 public sealed class Trace(TextWriter? sink, EventQueue events)
 {
@@ -16,7 +16,7 @@ public sealed class Trace(TextWriter? sink, EventQueue events)
     {
         if (sink is not null)
         {
-            sink.WriteLine($"{events.Now.Microseconds,12} {text.ToText()}");
+            sink.WriteLine($"{events.Now.Microseconds, 12} {text.ToText()}");
         }
     }
 }

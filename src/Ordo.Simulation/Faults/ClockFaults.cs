@@ -43,10 +43,16 @@ internal static class ClockFaults
         return () => host.Clock.Drift(stage.World.Events.Now, 0);
     }
 
-    /// <summary>The wall clocks of a minority are set to anything, by minutes or by years; some of their members start with them.</summary>
+    /// <summary>
+    /// The wall clocks of a minority are set to anything, by minutes or by years; some of their members start with
+    /// them.
+    /// </summary>
     private static Action? Jump(Stage stage)
     {
-        var host = stage.World.UnreliableClocks.Count > 0 ? stage.World.UnreliableClocks[stage.Random.Below(stage.World.UnreliableClocks.Count)] : stage.AnyServing;
+        var host =
+            stage.World.UnreliableClocks.Count > 0
+                ? stage.World.UnreliableClocks[stage.Random.Below(stage.World.UnreliableClocks.Count)]
+                : stage.AnyServing;
         if (host is null)
         {
             return null;
@@ -64,11 +70,15 @@ internal static class ClockFaults
     }
 
     /// <summary>
-    /// How wrong a wall clock is. A member alone has no better clock than its own (PROMISES 4): that one is off by minutes only.
+    /// How wrong a wall clock is. A member alone has no better clock than its own (PROMISES 4): that one is off by
+    /// minutes only.
     /// </summary>
     public static long WrongBy(SeededRandom random, bool alone)
     {
-        var most = alone ? 20 * 60_000 : random.Chance(0.3) ? MostWrongMs / 1000 : MostWrongMs;
+        var most =
+            alone ? 20 * 60_000
+            : random.Chance(0.3) ? MostWrongMs / 1000
+            : MostWrongMs;
         return random.Between(-most, most);
     }
 }

@@ -76,20 +76,25 @@ internal static class CrashFaults
             if (process.Host == host)
             {
                 watch.OnFlushStarts -= hook;
-                stage.World.Events.After(
-                    stage.Random.Between(TimeSpan.Zero, stage.World.Profile.Flush.Min), () => Strike(stage, process, power: true));
+                stage.World.Events.After(stage.Random.Between(TimeSpan.Zero, stage.World.Profile.Flush.Min), () =>
+                    Strike(stage, process, power: true)
+                );
             }
         };
         watch.OnFlushStarts += hook;
         return () => watch.OnFlushStarts -= hook;
     }
 
-    /// <summary>Members to which a snapshot came end shortly after, when their log still tells another story than the snapshot.</summary>
+    /// <summary>
+    /// Members to which a snapshot came end shortly after, when their log still tells another story than the snapshot.
+    /// </summary>
     private static Action AfterInstall(Stage stage)
     {
         var watch = stage.World.Watch;
-        void Hook(MemberProcess process) => stage.World.Events.After(
-            stage.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(100)), () => Strike(stage, process, stage.Random.Chance(0.5)));
+        void Hook(MemberProcess process) =>
+            stage.World.Events.After(stage.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(100)), () =>
+                Strike(stage, process, stage.Random.Chance(0.5))
+            );
 
         watch.OnInstalled += Hook;
         return () => watch.OnInstalled -= Hook;
@@ -106,7 +111,9 @@ internal static class CrashFaults
         }
     }
 
-    /// <summary>The power goes in the middle of some change of the disk: a new segment, a snapshot, a rename, a recovery.</summary>
+    /// <summary>
+    /// The power goes in the middle of some change of the disk: a new segment, a snapshot, a rename, a recovery.
+    /// </summary>
     private static Action? WithinDiskWork(Stage stage)
     {
         if (stage.LeaderRather is not { } host || host.PowerFailsInDisk || host.DiskMayFail)
@@ -149,16 +156,26 @@ internal static class CrashFaults
         return Stage.Over;
     }
 
-    /// <summary>A voter's directory is replaced by an empty one: it must not take part until its own is back (PROMISES 9).</summary>
+    /// <summary>
+    /// A voter's directory is replaced by an empty one: it must not take part until its own is back (PROMISES 9).
+    /// </summary>
     private static Action? DirectoryEmptied(Stage stage)
     {
         var hosts = stage.World.Hosts;
-        if (hosts.Count < 3 || stage.World.MemberFaults.UnderWay > 0 || stage.AnyServing is not { } host || hosts.Any(other => other.HasForeignDirectory || other.Serving is null))
+        if (
+            hosts.Count < 3
+            || stage.World.MemberFaults.UnderWay > 0
+            || stage.AnyServing is not { } host
+            || hosts.Any(other => other.HasForeignDirectory || other.Serving is null)
+        )
         {
             return null;
         }
 
-        if (stage.World.Profile.FormsByName && !hosts.All(other => other == host || RemembersMore(other, host.Id, default)))
+        if (
+            stage.World.Profile.FormsByName
+            && !hosts.All(other => other == host || RemembersMore(other, host.Id, default))
+        )
         {
             return null;
         }
@@ -177,12 +194,17 @@ internal static class CrashFaults
     }
 
     /// <summary>
-    /// A member's directory is copied, while it runs or between two starts, and some time later the copy takes the place of the directory:
-    /// where every other member can remember what came since, it must not take part (PROMISES 9).
+    /// A member's directory is copied, while it runs or between two starts, and some time later the copy takes the
+    /// place of the directory: where every other member can remember what came since, it must not take part (PROMISES
+    /// 9).
     /// </summary>
     private static Action? OldCopy(Stage stage)
     {
-        if (stage.World.Hosts.Count < 3 || stage.World.MemberFaults.UnderWay > 0 || stage.LeaderRather is not { HasForeignDirectory: false, Serving: { } process } host)
+        if (
+            stage.World.Hosts.Count < 3
+            || stage.World.MemberFaults.UnderWay > 0
+            || stage.LeaderRather is not { HasForeignDirectory: false, Serving: { } process } host
+        )
         {
             return null;
         }
@@ -198,7 +220,12 @@ internal static class CrashFaults
         var copy = host.Disk.Copy();
         stage.World.Events.After(stage.Span(500, 4000), () =>
         {
-            if (!stage.World.Faults.AreOver && stage.World.MemberFaults.UnderWay == 0 && copyOf == host.Disk && IsKnownAsOld(stage.World, host, newest))
+            if (
+                !stage.World.Faults.AreOver
+                && stage.World.MemberFaults.UnderWay == 0
+                && copyOf == host.Disk
+                && IsKnownAsOld(stage.World, host, newest)
+            )
             {
                 stage.Strikes(host);
                 host.Mount(copy);
@@ -210,12 +237,17 @@ internal static class CrashFaults
         return Stage.Over;
     }
 
-    /// <summary>How far a copy of the directory goes that is made now: one record may be under way, and one may seal it.</summary>
-    public static Incarnation NewestIn(MemberProcess process) => new(process.Member!.Boot, process.Member.FlushedRecord + 2);
+    /// <summary>
+    /// How far a copy of the directory goes that is made now: one record may be under way, and one may seal it.
+    /// </summary>
+    public static Incarnation NewestIn(MemberProcess process) =>
+        new(process.Member!.Boot, process.Member.FlushedRecord + 2);
 
     /// <summary>Whether everybody else has the own directory, and remembers what came after such a copy.</summary>
     public static bool IsKnownAsOld(World world, Host host, Incarnation newest) =>
-        world.Hosts.All(other => !other.HasForeignDirectory && (other == host || RemembersMore(other, host.Id, newest)));
+        world.Hosts.All(other =>
+            !other.HasForeignDirectory && (other == host || RemembersMore(other, host.Id, newest))
+        );
 
     private static bool RemembersMore(Host host, MemberId member, Incarnation than) =>
         host.Serving?.Remembers(member) is { } last && (last.Boot, last.Record).CompareTo((than.Boot, than.Record)) > 0;

@@ -8,8 +8,14 @@ internal static class DiskFaults
         new("slow disk", Slow),
         new("hanging disk", Hanging),
         new("hanging disk of a new leader", NewLeaderHangs),
-        new("failing flush", stage => Failing(stage, host => host.Disk.FailFlush(stage.Random.Below(6), stage.Random.Chance(0.5) ? stage.Random : null))),
-        new("failing write", stage => Failing(stage, host => host.Disk.FailWrite(stage.Random.Below(6), stage.Random.Below(600)))),
+        new("failing flush", stage =>
+            Failing(stage, host =>
+                host.Disk.FailFlush(stage.Random.Below(6), stage.Random.Chance(0.5) ? stage.Random : null)
+            )
+        ),
+        new("failing write", stage =>
+            Failing(stage, host => host.Disk.FailWrite(stage.Random.Below(6), stage.Random.Below(600)))
+        ),
         new("full disk", Full),
     ];
 
@@ -89,7 +95,8 @@ internal static class DiskFaults
 
         stage.Strikes(host);
         var used = host.Disk.CapacityBytes - host.Disk.FreeBytes;
-        host.Disk.CapacityBytes = used + stage.Random.Below(stage.World.Profile.SegmentBytes * (stage.Random.Chance(0.3) ? 2 : 1) / 2);
+        host.Disk.CapacityBytes =
+            used + stage.Random.Below(stage.World.Profile.SegmentBytes * (stage.Random.Chance(0.3) ? 2 : 1) / 2);
         stage.Happened();
         var disk = host.Disk;
         return () => disk.CapacityBytes = long.MaxValue;

@@ -7,14 +7,12 @@ namespace Ordo.Simulation;
 internal static class ElectionFaults
 {
     public static IReadOnlyList<FaultKind> Kinds { get; } =
-    [
-        new("crash after a vote", AfterVote),
-        new("new leaders crash", NewLeadersCrash),
-    ];
+    [new("crash after a vote", AfterVote), new("new leaders crash", NewLeadersCrash)];
 
     /// <summary>
-    /// Two members do not hear each other and there is an election. Whoever votes crashes and is back within the same election, and whom it
-    /// voted for is cut off: the other candidate comes with the same term to a voter that must remember its vote.
+    /// Two members do not hear each other and there is an election. Whoever votes crashes and is back within the same
+    /// election, and whom it voted for is cut off: the other candidate comes with the same term to a voter that must
+    /// remember its vote.
     /// </summary>
     private static Action? AfterVote(Stage stage)
     {
@@ -29,18 +27,19 @@ internal static class ElectionFaults
         List<Link> cut = [network[hosts[one].Id, hosts[other].Id], network[hosts[other].Id, hosts[one].Id]];
         var over = false;
         cut.ForEach(link => link.Cut(holds: false));
-        void Hook(MemberProcess voter, MemberId candidate) => stage.World.Events.After(2 * network.Profile.MaxDelay, () =>
-        {
-            if (over)
+        void Hook(MemberProcess voter, MemberId candidate) =>
+            stage.World.Events.After(2 * network.Profile.MaxDelay, () =>
             {
-                return; // What is cut now nobody would heal.
-            }
+                if (over)
+                {
+                    return; // What is cut now nobody would heal.
+                }
 
-            List<Link> links = [.. network.From(candidate), .. network.To(candidate)];
-            links.ForEach(link => link.Cut(holds: false));
-            cut.AddRange(links);
-            CrashShortly(stage, voter);
-        });
+                List<Link> links = [.. network.From(candidate), .. network.To(candidate)];
+                links.ForEach(link => link.Cut(holds: false));
+                cut.AddRange(links);
+                CrashShortly(stage, voter);
+            });
 
         watch.OnVote += Hook;
         CrashFaults.End(leader, power: false);
@@ -64,8 +63,8 @@ internal static class ElectionFaults
     }
 
     /// <summary>
-    /// Each new leader ends shortly after its election: soon, or silenced before its first entries go out, or just when it delivers for the
-    /// first time. In a row these are the schedules of the Raft paper's figure 8.
+    /// Each new leader ends shortly after its election: soon, or silenced before its first entries go out, or just when
+    /// it delivers for the first time. In a row these are the schedules of the Raft paper's figure 8.
     /// </summary>
     private static Action NewLeadersCrash(Stage stage)
     {
@@ -113,8 +112,13 @@ internal static class ElectionFaults
         return links;
     }
 
-    private static void CrashAfter(Stage stage, MemberProcess process, TimeSpan span, bool power, List<Link> silenced) =>
-        stage.World.Events.After(span, () =>
+    private static void CrashAfter(
+        Stage stage,
+        MemberProcess process,
+        TimeSpan span,
+        bool power,
+        List<Link> silenced
+    ) => stage.World.Events.After(span, () =>
         {
             silenced.ForEach(link => link.Heal());
             if (!process.HasEnded && process.Member is { Order.Role: RaftRole.Leader })

@@ -7,7 +7,7 @@ internal sealed record FaultKind(string Name, Func<Stage, Action?> Begin)
 {
     /// <summary>Those that are drawn at any time.</summary>
     public static IReadOnlyList<FaultKind> Drawn { get; } =
-        [.. CrashFaults.Kinds, .. ElectionFaults.Kinds, .. DiskFaults.Kinds, .. NetworkFaults.Kinds, .. ClockFaults.Kinds];
+    [.. CrashFaults.Kinds, .. ElectionFaults.Kinds, .. DiskFaults.Kinds, .. NetworkFaults.Kinds, .. ClockFaults.Kinds];
 
     /// <summary>Every kind there is.</summary>
     public static IReadOnlyList<FaultKind> All { get; } = [.. Drawn, .. MemberFaults.Kinds];

@@ -10,7 +10,15 @@ internal sealed class FaultPlan(World world)
     private const int LeastKinds = 5;
 
     /// <summary>Kinds that come about in every cluster, for a seed in which too little happens by itself.</summary>
-    private static readonly string[] Plain = ["leader killed", "slow disk", "leader paused", "graceful stop", "wall clock jump", "leader without power"];
+    private static readonly string[] Plain =
+    [
+        "leader killed",
+        "slow disk",
+        "leader paused",
+        "graceful stop",
+        "wall clock jump",
+        "leader without power",
+    ];
 
     private static readonly TimeSpan MakeUpTime = TimeSpan.FromSeconds(18);
     private static readonly TimeSpan TryAgainAfter = TimeSpan.FromMilliseconds(70);
@@ -31,7 +39,9 @@ internal sealed class FaultPlan(World world)
     /// <summary>Whether no new fault comes any more.</summary>
     public bool AreOver => world.Events.Now >= _until;
 
-    /// <summary>Plans the faults from one instant to another: at least a dozen, a crash of the leader among them.</summary>
+    /// <summary>
+    /// Plans the faults from one instant to another: at least a dozen, a crash of the leader among them.
+    /// </summary>
     public void Schedule(Instant from, Instant until)
     {
         _until = until;
@@ -64,7 +74,9 @@ internal sealed class FaultPlan(World world)
 
     /// <summary>Whether such a fault ended a short while ago.</summary>
     public bool WasFaultyLeader(MemberId member) =>
-        _faultyLeaders.TryGetValue(member, out var span) && world.Events.Now >= span.To && world.Events.Now < span.To + Aftermath;
+        _faultyLeaders.TryGetValue(member, out var span)
+        && world.Events.Now >= span.To
+        && world.Events.Now < span.To + Aftermath;
 
     /// <summary>A fault is on a member.</summary>
     public void Strikes(MemberId member, bool leader)
@@ -112,7 +124,9 @@ internal sealed class FaultPlan(World world)
         }
     }
 
-    /// <summary>Tries a kind for a while, and another one when it does not come to it: some need more members than there are.</summary>
+    /// <summary>
+    /// Tries a kind for a while, and another one when it does not come to it: some need more members than there are.
+    /// </summary>
     private void TryAny() => Try(world.Profile.Theme.DrawKind(_random), MaxTries);
 
     private void Try(FaultKind kind, int tries)
@@ -152,7 +166,10 @@ internal sealed class FaultPlan(World world)
         }
 
         _ends.Add(End);
-        world.Events.After(_random.Between(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(_random.Chance(0.5) ? 700 : 5000)), End);
+        world.Events.After(
+            _random.Between(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(_random.Chance(0.5) ? 700 : 5000)),
+            End
+        );
     }
 
     private void CloseFaultyLeader(MemberId? member)

@@ -6,8 +6,8 @@ using Ordo.Storage;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Members that lose their disks for good or are taken out, and an operator who brings them back; and disks that lose a byte, where nobody
-/// does.
+/// Members that lose their disks for good or are taken out, and an operator who brings them back; and disks that lose a
+/// byte, where nobody does.
 /// </summary>
 /// <remarks>They are planned apart from the other faults, so that seeds without them stay what they were.</remarks>
 internal sealed class MemberFaults(World world)
@@ -44,7 +44,12 @@ internal sealed class MemberFaults(World world)
     {
         // Whoever has lost a disk needs the others: a second one lost at once may be one too many.
         var hosts = stage.World.Hosts;
-        if (hosts.Count < 3 || stage.World.MemberFaults.UnderWay > 0 || hosts.Any(host => host.HasForeignDirectory || host.PowerFailsInDisk || host.Serving is null) || stage.LeaderRather is not { } host)
+        if (
+            hosts.Count < 3
+            || stage.World.MemberFaults.UnderWay > 0
+            || hosts.Any(host => host.HasForeignDirectory || host.PowerFailsInDisk || host.Serving is null)
+            || stage.LeaderRather is not { } host
+        )
         {
             return null;
         }
@@ -63,14 +68,19 @@ internal sealed class MemberFaults(World world)
         BringBack(stage, host);
     }
 
-    /// <summary>The cluster goes on with another directory, and then the old one is there again: it must take no part.</summary>
+    /// <summary>
+    /// The cluster goes on with another directory, and then the old one is there again: it must take no part.
+    /// </summary>
     private static void DiskFound(Stage stage, Host host)
     {
         var (old, mark) = (host.Disk, host.Process!.Formation.Identity.Mark);
         host.LoseDisk();
-        Ask(stage, () => Leading(stage) is not { } leader ? null
-            : leader.Roster.Of(mark) is null ? (null, IsForgotten(stage, host, mark))
-            : (new MemberChange.Replace(host.Id.Value), false),
+        Ask(
+            stage,
+            () =>
+                Leading(stage) is not { } leader ? null
+                : leader.Roster.Of(mark) is null ? (null, IsForgotten(stage, host, mark))
+                : (new MemberChange.Replace(host.Id.Value), false),
             () =>
             {
                 host.Mount(old);
@@ -81,22 +91,32 @@ internal sealed class MemberFaults(World world)
                     host.Start();
                     BringBack(stage, host);
                 });
-            });
+            }
+        );
     }
 
-    /// <summary>Whether the others let nobody in any more who comes with that directory: a moment after the change is in force.</summary>
+    /// <summary>
+    /// Whether the others let nobody in any more who comes with that directory: a moment after the change is in force.
+    /// </summary>
     private static bool IsForgotten(Stage stage, Host host, Guid mark) =>
-        stage.World.Hosts.All(other => other == host || (other.Process is { } process && process.Formation.Identity.Roster?.Of(mark) is null));
+        stage.World.Hosts.All(other =>
+            other == host || (other.Process is { } process && process.Formation.Identity.Roster?.Of(mark) is null)
+        );
 
-    private static void RemovedAndAdded(Stage stage, Host host) => Ask(
-        stage,
-        () => Leading(stage) is not { } leader ? null : leader.Roster[host.Id.Value] is null ? (null, true) : (new MemberChange.Remove(host.Id.Value), false),
-        () => stage.World.Events.After(stage.Span(5, 3000), () =>
-        {
-            host.LoseDisk();
-            host.Start();
-            BringBack(stage, host);
-        }));
+    private static void RemovedAndAdded(Stage stage, Host host) =>
+        Ask(
+            stage,
+            () =>
+                Leading(stage) is not { } leader ? null
+                : leader.Roster[host.Id.Value] is null ? (null, true)
+                : (new MemberChange.Remove(host.Id.Value), false),
+            () => stage.World.Events.After(stage.Span(5, 3000), () =>
+                {
+                    host.LoseDisk();
+                    host.Start();
+                    BringBack(stage, host);
+                })
+        );
 
     private static void BitRotAtRest(Stage stage, Host host)
     {
@@ -105,7 +125,9 @@ internal sealed class MemberFaults(World world)
         host.StartAfter(stage.Span(5, 500));
     }
 
-    /// <summary>A disk gives back something else than was written, and nobody but the member is there to put that right.</summary>
+    /// <summary>
+    /// A disk gives back something else than was written, and nobody but the member is there to put that right.
+    /// </summary>
     private static void BitRot(Stage stage, Host host)
     {
         var (disk, (file, offset)) = (host.Disk, PlaceOfRot(stage, host.Disk));
@@ -115,18 +137,25 @@ internal sealed class MemberFaults(World world)
         stage.World.Trace.Line($"M{host.Id} has lost a byte of {file} at {offset}");
         Ask(
             stage,
-            () => Leading(stage) is { } leader && host.Process is { } process
-                ? (null, (host.Disk != disk || !disk.List().Contains(file) || disk.ContentOf(file)[offset] != rotten) && leader.Roster.Of(process.Formation.Identity.Mark) is { Votes: true })
-                : null,
+            () =>
+                Leading(stage) is { } leader && host.Process is { } process
+                    ? (
+                        null,
+                        (host.Disk != disk || !disk.List().Contains(file) || disk.ContentOf(file)[offset] != rotten)
+                            && leader.Roster.Of(process.Formation.Identity.Mark) is { Votes: true }
+                    )
+                    : null,
             () =>
             {
                 host.IsDamaged = false;
                 stage.World.MemberFaults.UnderWay--;
-            });
+            }
+        );
     }
 
     /// <summary>
-    /// Any byte of the newest snapshot, of a segment's head, or of a record that can be told from a torn one: two others are behind it.
+    /// Any byte of the newest snapshot, of a segment's head, or of a record that can be told from a torn one: two
+    /// others are behind it.
     /// </summary>
     private static (string File, long Offset) PlaceOfRot(Stage stage, MemoryDisk disk)
     {
@@ -151,39 +180,61 @@ internal sealed class MemberFaults(World world)
     private static void BringBack(Stage stage, Host host)
     {
         var learns = stage.Random.Chance(0.3);
-        Ask(stage, () => Leading(stage) is not { } leader || host.Process is not { } process ? null : Next(leader, host, process, learns), () => stage.World.MemberFaults.UnderWay--);
+        Ask(
+            stage,
+            () =>
+                Leading(stage) is not { } leader || host.Process is not { } process
+                    ? null
+                    : Next(leader, host, process, learns),
+            () => stage.World.MemberFaults.UnderWay--
+        );
     }
 
-    private static (MemberChange? Change, bool IsDone)? Next(Member leader, Host host, MemberProcess process, bool learns) => leader.Roster[host.Id.Value] switch
-    {
-        null => (new MemberChange.Add(process.HelloTo(MemberId.None), learns), false),
-        { IsAwaited: true } => null,
-        { } seat when seat.Mark != process.Formation.Identity.Mark => (new MemberChange.Replace(host.Id.Value), false),
-        { IsToVote: false } => (new MemberChange.Promote(host.Id.Value), false),
-        { } seat => (null, seat.Votes),
-    };
+    private static (MemberChange? Change, bool IsDone)? Next(
+        Member leader,
+        Host host,
+        MemberProcess process,
+        bool learns
+    ) =>
+        leader.Roster[host.Id.Value] switch
+        {
+            null => (new MemberChange.Add(process.HelloTo(MemberId.None), learns), false),
+            { IsAwaited: true } => null,
+            { } seat when seat.Mark != process.Formation.Identity.Mark => (
+                new MemberChange.Replace(host.Id.Value),
+                false
+            ),
+            { IsToVote: false } => (new MemberChange.Promote(host.Id.Value), false),
+            { } seat => (null, seat.Votes),
+        };
 
     /// <summary>The leader, when its program knows of such changes.</summary>
-    private static Member? Leading(Stage stage) => stage.Leader is { Level: >= FeatureLevel.Members } leader ? leader.Serving?.Member : null;
+    private static Member? Leading(Stage stage) =>
+        stage.Leader is { Level: >= FeatureLevel.Members } leader ? leader.Serving?.Member : null;
 
-    /// <summary>An operator asks the leader for a change, and again until it has come about, whatever happens meanwhile.</summary>
-    /// <param name="next">What to ask for, and whether it is done; null when nobody can say, or all there is to do is to wait.</param>
-    private static void Ask(Stage stage, Func<(MemberChange? Change, bool IsDone)?> next, Action then) => stage.World.Events.After(stage.Random.Between(TimeSpan.Zero, 2 * LookAgain), () =>
-    {
-        var step = next();
-        if (step is { IsDone: true })
+    /// <summary>
+    /// An operator asks the leader for a change, and again until it has come about, whatever happens meanwhile.
+    /// </summary>
+    /// <param name="next">
+    /// What to ask for, and whether it is done; null when nobody can say, or all there is to do is to wait.
+    /// </param>
+    private static void Ask(Stage stage, Func<(MemberChange? Change, bool IsDone)?> next, Action then) =>
+        stage.World.Events.After(stage.Random.Between(TimeSpan.Zero, 2 * LookAgain), () =>
         {
-            then();
-            return;
-        }
+            var step = next();
+            if (step is { IsDone: true })
+            {
+                then();
+                return;
+            }
 
-        if (step is { Change: { } change })
-        {
-            stage.Leader!.Serving!.Post(new ChangeInput(new Told(stage.World, change), change));
-        }
+            if (step is { Change: { } change })
+            {
+                stage.Leader!.Serving!.Post(new ChangeInput(new Told(stage.World, change), change));
+            }
 
-        Ask(stage, next, then);
-    });
+            Ask(stage, next, then);
+        });
 
     private sealed class Told(World world, MemberChange change) : ICommandCaller
     {

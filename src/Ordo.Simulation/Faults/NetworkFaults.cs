@@ -26,13 +26,17 @@ internal static class NetworkFaults
         var side = hosts.ToDictionary(host => host.Id, _ => stage.Random.Chance(0.5));
         side[hosts[0].Id] = true;
         side[hosts[1].Id] = false;
-        var links = from a in hosts from b in hosts where side[a.Id] != side[b.Id] select stage.World.Network[a.Id, b.Id];
+        var links =
+            from a in hosts
+            from b in hosts
+            where side[a.Id] != side[b.Id]
+            select stage.World.Network[a.Id, b.Id];
         return Cut(stage, [.. links]);
     }
 
     /// <summary>
-    /// The leader cannot be heard, or cannot hear, or both; sometimes its connections are closed as well, so that the others notice at
-    /// once.
+    /// The leader cannot be heard, or cannot hear, or both; sometimes its connections are closed as well, so that the
+    /// others notice at once.
     /// </summary>
     private static Action? Isolate(Stage stage, bool outwards, bool inwards)
     {
@@ -43,7 +47,11 @@ internal static class NetworkFaults
 
         stage.Strikes(leader, asLeader: true);
         var network = stage.World.Network;
-        var links = network.From(leader.Id).Where(_ => outwards).Concat(network.To(leader.Id).Where(_ => inwards)).ToList();
+        var links = network
+            .From(leader.Id)
+            .Where(_ => outwards)
+            .Concat(network.To(leader.Id).Where(_ => inwards))
+            .ToList();
         var end = Cut(stage, links);
         if (stage.Random.Chance(0.4))
         {
@@ -74,7 +82,12 @@ internal static class NetworkFaults
         }
 
         stage.Strikes(host);
-        foreach (var link in stage.World.Network.From(host.Id).Concat(stage.World.Network.To(host.Id)).Where(_ => stage.Random.Chance(0.7)))
+        foreach (
+            var link in stage
+                .World.Network.From(host.Id)
+                .Concat(stage.World.Network.To(host.Id))
+                .Where(_ => stage.Random.Chance(0.7))
+        )
         {
             link.Reset();
         }

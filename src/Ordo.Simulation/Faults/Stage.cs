@@ -3,7 +3,9 @@ using Ordo.Ordering.Raft;
 
 namespace Ordo.Simulation;
 
-/// <summary>What a fault has at hand when it begins: the world, its own random numbers, and a look at who leads.</summary>
+/// <summary>
+/// What a fault has at hand when it begins: the world, its own random numbers, and a look at who leads.
+/// </summary>
 internal sealed class Stage(World world, SeededRandom random, FaultKind kind)
 {
     /// <summary>For faults that are over as soon as they have happened.</summary>
@@ -14,9 +16,10 @@ internal sealed class Stage(World world, SeededRandom random, FaultKind kind)
     public SeededRandom Random { get; } = random;
 
     /// <summary>The host of the member that leads in the highest term; null when none does.</summary>
-    public Host? Leader => World.Hosts
-        .Where(host => host.Serving?.Member is { Order.Role: RaftRole.Leader })
-        .MaxBy(host => host.Serving!.Member!.Order.Term.Value);
+    public Host? Leader =>
+        World
+            .Hosts.Where(host => host.Serving?.Member is { Order.Role: RaftRole.Leader })
+            .MaxBy(host => host.Serving!.Member!.Order.Term.Value);
 
     /// <summary>Some host whose member runs.</summary>
     public Host? AnyServing => Pick([.. World.Hosts.Where(host => host.Serving is not null)]);
@@ -31,7 +34,9 @@ internal sealed class Stage(World world, SeededRandom random, FaultKind kind)
         return Random.Between(TimeSpan.FromMilliseconds(minMs), TimeSpan.FromMilliseconds(longest));
     }
 
-    /// <summary>The fault is on a member: clients look there, and reads at a leader count as reads during the fault.</summary>
+    /// <summary>
+    /// The fault is on a member: clients look there, and reads at a leader count as reads during the fault.
+    /// </summary>
     public void Strikes(Host host, bool asLeader = false) => World.Faults.Strikes(host.Id, asLeader && host == Leader);
 
     /// <summary>A fault that waits for its moment has come on.</summary>

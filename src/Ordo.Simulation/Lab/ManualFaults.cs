@@ -4,21 +4,22 @@ using Ordo.Machine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// The faults that can be injected by hand, and what ends them, in the words that stand in the address of a moment: <c>kill-2</c>,
-/// <c>cut-1-3</c>, <c>storm</c>.
+/// The faults that can be injected by hand, and what ends them, in the words that stand in the address of a moment:
+/// <c>kill-2</c>, <c>cut-1-3</c>, <c>storm</c>.
 /// </summary>
 internal static class ManualFaults
 {
     private static readonly Dictionary<string, Action<World>> OfAll = new()
     {
-        ["storm"] = world => world.Network.Profile = world.Profile.Network with
-        {
-            MaxDelay = 5 * world.Profile.Network.MaxDelay,
-            SlowChance = 0.05,
-            LossChance = 0.15,
-            TwiceChance = 0.1,
-            KeepsOrder = false,
-        },
+        ["storm"] = world =>
+            world.Network.Profile = world.Profile.Network with
+            {
+                MaxDelay = 5 * world.Profile.Network.MaxDelay,
+                SlowChance = 0.05,
+                LossChance = 0.15,
+                TwiceChance = 0.1,
+                KeepsOrder = false,
+            },
         ["calm"] = world => world.Network.Profile = world.Profile.Network,
         ["heal"] = world => world.Network.Heal(),
     };
@@ -34,7 +35,10 @@ internal static class ManualFaults
         ["slow"] = (_, host) => host.DiskSlowness = 50,
         ["hang"] = (_, host) => host.DiskHangs = true,
         ["full"] = (_, host) => host.Disk.CapacityBytes = host.Disk.CapacityBytes - host.Disk.FreeBytes,
-        ["lie"] = (_, host) => host.KeptByLyingDisk ??= host.Serving is { } process ? (host.Disk.Copy(), CrashFaults.NewestIn(process)) : null,
+        ["lie"] = (_, host) =>
+            host.KeptByLyingDisk ??= host.Serving is { } process
+                ? (host.Disk.Copy(), CrashFaults.NewestIn(process))
+                : null,
         ["clock"] = SetWrong,
         ["mend"] = Mend,
     };
@@ -69,27 +73,40 @@ internal static class ManualFaults
             return () => one(world, host);
         }
 
-        if (words.Length == 3 && OfTwo.TryGetValue(words[0], out var two)
-            && HostOf(world, words[1]) is { } from && HostOf(world, words[2]) is { } to && from != to)
+        if (
+            words.Length == 3
+            && OfTwo.TryGetValue(words[0], out var two)
+            && HostOf(world, words[1]) is { } from
+            && HostOf(world, words[2]) is { } to
+            && from != to
+        )
         {
             return () => two(world.Network, from.Id, to.Id);
         }
 
         throw new FormatException(
             $"'{what}' cannot be done to {world.Hosts.Count} members. There are: {string.Join(", ", OfOne.Keys.Select(verb => $"{verb}-1"))}, "
-            + $"{string.Join(", ", OfTwo.Keys.Select(verb => $"{verb}-1-2"))}, {string.Join(", ", OfAll.Keys)}.");
+                + $"{string.Join(", ", OfTwo.Keys.Select(verb => $"{verb}-1-2"))}, {string.Join(", ", OfAll.Keys)}."
+        );
     }
 
     private static Host? HostOf(World world, string number) =>
-        int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var place) && place >= 1 && place <= world.Hosts.Count
-            ? world.Hosts[place - 1] : null;
+        int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var place)
+        && place >= 1
+        && place <= world.Hosts.Count
+            ? world.Hosts[place - 1]
+            : null;
 
     /// <summary>
-    /// An hour ahead, and a tenth too fast. The promises hold while a minority of clocks is wrong: one more mends the first.
+    /// An hour ahead, and a tenth too fast. The promises hold while a minority of clocks is wrong: one more mends the
+    /// first.
     /// </summary>
     private static void SetWrong(World world, Host host)
     {
-        if (world.Hosts.Where(other => other != host && other.Clock.WallOffsetMs != 0).ToList() is { Count: > 0 } wrong && wrong.Count >= (world.Hosts.Count - 1) / 2)
+        if (
+            world.Hosts.Where(other => other != host && other.Clock.WallOffsetMs != 0).ToList() is { Count: > 0 } wrong
+            && wrong.Count >= (world.Hosts.Count - 1) / 2
+        )
         {
             SetRight(world, wrong[0]);
         }
@@ -99,8 +116,8 @@ internal static class ManualFaults
     }
 
     /// <summary>
-    /// A disk that lied is an older copy of what it should be. The promises hold with one of those, and where all others remember what came
-    /// since: any other time it was in luck.
+    /// A disk that lied is an older copy of what it should be. The promises hold with one of those, and where all
+    /// others remember what came since: any other time it was in luck.
     /// </summary>
     private static void LosePower(World world, Host host)
     {

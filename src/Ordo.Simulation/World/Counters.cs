@@ -54,5 +54,6 @@ internal sealed class Counters
     }
 
     /// <summary>Name and number of everything counted.</summary>
-    public IEnumerable<(string Name, long Count)> All() => typeof(Counters).GetFields().Select(field => (field.Name, (long)field.GetValue(this)!));
+    public IEnumerable<(string Name, long Count)> All() =>
+        typeof(Counters).GetFields().Select(field => (field.Name, (long)field.GetValue(this)!));
 }

@@ -6,7 +6,8 @@ using Ordo.Storage;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// One computer with its disk and its clocks, and whoever restarts the member on it. It outlives the member's processes.
+/// One computer with its disk and its clocks, and whoever restarts the member on it. It outlives the member's
+/// processes.
 /// </summary>
 internal sealed class Host
 {
@@ -60,7 +61,8 @@ internal sealed class Host
     }
 
     /// <summary>
-    /// What a disk that lies will have after the next loss of power, and how far that goes: it says that it flushes, and does not.
+    /// What a disk that lies will have after the next loss of power, and how far that goes: it says that it flushes,
+    /// and does not.
     /// </summary>
     public (MemoryDisk Disk, Incarnation Newest)? KeptByLyingDisk { get; set; }
 
@@ -79,7 +81,9 @@ internal sealed class Host
     /// <summary>Whether another directory than the member's own is mounted: an empty one, or an older copy.</summary>
     public bool HasForeignDirectory => _setAside is not null;
 
-    /// <summary>Whether the disk is not the one that the member began with: its directory joins the cluster when that says so.</summary>
+    /// <summary>
+    /// Whether the disk is not the one that the member began with: its directory joins the cluster when that says so.
+    /// </summary>
     public bool IsNew { get; private set; }
 
     /// <summary>Whether that one is an older copy.</summary>
@@ -163,7 +167,8 @@ internal sealed class Host
     }
 
     /// <summary>
-    /// The member has learned that its directory is an older copy: it takes no part until somebody puts the newest one back.
+    /// The member has learned that its directory is an older copy: it takes no part until somebody puts the newest one
+    /// back.
     /// </summary>
     public void IsOldCopy()
     {
@@ -178,7 +183,8 @@ internal sealed class Host
     }
 
     /// <summary>
-    /// The member has learned that the cluster goes on without its directory: it ends, until somebody gives it a new one.
+    /// The member has learned that the cluster goes on without its directory: it ends, until somebody gives it a new
+    /// one.
     /// </summary>
     public void IsRemoved()
     {
@@ -186,7 +192,10 @@ internal sealed class Host
         Kill();
     }
 
-    /// <summary>The cluster awaits another directory in the place of the member's: that is set aside, and the member begins anew.</summary>
+    /// <summary>
+    /// The cluster awaits another directory in the place of the member's: that is set aside, and the member begins
+    /// anew.
+    /// </summary>
     public void IsReplaced()
     {
         _world.Trace.Line($"M{Id} begins anew");
@@ -194,7 +203,9 @@ internal sealed class Host
         StartAfter(_random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(50)));
     }
 
-    /// <summary>Somebody mounts another directory in the place of the member's: an older copy of it, or an empty one.</summary>
+    /// <summary>
+    /// Somebody mounts another directory in the place of the member's: an older copy of it, or an empty one.
+    /// </summary>
     public void Mount(MemoryDisk? oldCopy)
     {
         Kill();

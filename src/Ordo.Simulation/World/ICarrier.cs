@@ -3,7 +3,9 @@ using Ordo.Ordering;
 
 namespace Ordo.Simulation;
 
-/// <summary>What orders for one member in the place of the others, as the one of the same name does in production.</summary>
+/// <summary>
+/// What orders for one member in the place of the others, as the one of the same name does in production.
+/// </summary>
 internal interface ICarrier
 {
     /// <summary>Takes what the member says to its leader.</summary>

@@ -6,8 +6,8 @@ using Ordo.Node.Wire;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// The way from one member to another, as <c>PeerLink</c> and <c>PeerConnectionHandler</c> make it: one side dials, greets, and sends on
-/// the connection; it dials again when that ends. Messages travel as the bytes of the peer wire.
+/// The way from one member to another, as <c>PeerLink</c> and <c>PeerConnectionHandler</c> make it: one side dials,
+/// greets, and sends on the connection; it dials again when that ends. Messages travel as the bytes of the peer wire.
 /// </summary>
 internal sealed class Link(World world, Network network, MemberId from, MemberId to)
 {
@@ -40,7 +40,9 @@ internal sealed class Link(World world, Network network, MemberId from, MemberId
         public Instant LastArrival { get; set; }
     }
 
-    /// <summary>Lets nothing through from now on; what is sent meanwhile is lost, or held back until the link heals.</summary>
+    /// <summary>
+    /// Lets nothing through from now on; what is sent meanwhile is lost, or held back until the link heals.
+    /// </summary>
     public void Cut(bool holds)
     {
         IsCut = true;
@@ -62,7 +64,9 @@ internal sealed class Link(World world, Network network, MemberId from, MemberId
     /// <summary>Dials, and again after a while as long as it fails.</summary>
     public void Dial(MemberProcess dialer) => Dial(dialer, FirstPause);
 
-    /// <summary>Breaks the connection, as a firewall or a switch does: both ends notice, what was under way is lost.</summary>
+    /// <summary>
+    /// Breaks the connection, as a firewall or a switch does: both ends notice, what was under way is lost.
+    /// </summary>
     public void Reset()
     {
         if (_connection is { } connection)
@@ -82,7 +86,9 @@ internal sealed class Link(World world, Network network, MemberId from, MemberId
         }
     }
 
-    /// <summary>One end of the connection has ended; the other learns of it, if anybody tells and the network lets it through.</summary>
+    /// <summary>
+    /// One end of the connection has ended; the other learns of it, if anybody tells and the network lets it through.
+    /// </summary>
     public void EndOf(MemberProcess process, bool told)
     {
         if (_connection is not { } connection || (connection.Dialer != process && connection.Accepter != process))
@@ -179,8 +185,11 @@ internal sealed class Link(World world, Network network, MemberId from, MemberId
         }
 
         var received = new ReadOnlySequence<byte>(frame);
-        if (FrameCodec.TryRead(ref received, out var payload) != FrameRead.Frame || !received.IsEmpty
-            || MessageCodec.TryRead(payload) is not { } message)
+        if (
+            FrameCodec.TryRead(ref received, out var payload) != FrameRead.Frame
+            || !received.IsEmpty
+            || MessageCodec.TryRead(payload) is not { } message
+        )
         {
             throw new Violation("Codec", $"a message from {From} to {To} cannot be read");
         }
@@ -198,7 +207,11 @@ internal sealed class Link(World world, Network network, MemberId from, MemberId
                 return;
             }
 
-            if (network.Reaches(From, To) && world.Host(To).Process is { CanGreet: true } accepter && Greet(dialer, accepter))
+            if (
+                network.Reaches(From, To)
+                && world.Host(To).Process is { CanGreet: true } accepter
+                && Greet(dialer, accepter)
+            )
             {
                 _connection = new Connection(dialer, accepter);
                 world.Trace.Line($"M{From} is connected to M{To}");
@@ -221,7 +234,8 @@ internal sealed class Link(World world, Network network, MemberId from, MemberId
     }
 
     /// <summary>
-    /// Exchanges greetings, as bytes, and lets both sides judge: a directory that is not the cluster's stays outside (PROMISES 9).
+    /// Exchanges greetings, as bytes, and lets both sides judge: a directory that is not the cluster's stays outside
+    /// (PROMISES 9).
     /// </summary>
     private bool Greet(MemberProcess dialer, MemberProcess accepter)
     {
@@ -236,7 +250,8 @@ internal sealed class Link(World world, Network network, MemberId from, MemberId
         HelloCodec.Write(_writer, hello);
         var received = new ReadOnlySequence<byte>(_writer.ToArray());
         FrameCodec.TryRead(ref received, out var payload);
-        return HelloCodec.Read(payload).Hello ?? throw new Violation("Codec", $"the greeting of {hello.From} cannot be read");
+        return HelloCodec.Read(payload).Hello
+            ?? throw new Violation("Codec", $"the greeting of {hello.From} cannot be read");
     }
 
     private void Close(Connection connection)
@@ -245,7 +260,9 @@ internal sealed class Link(World world, Network network, MemberId from, MemberId
         _connection = null;
     }
 
-    /// <summary>The accepting side hears that the connection is closed, unless a newer one has taken its place.</summary>
+    /// <summary>
+    /// The accepting side hears that the connection is closed, unless a newer one has taken its place.
+    /// </summary>
     private void Tell(Connection connection)
     {
         if (!connection.Accepter.HasEnded && _connection is null)

@@ -4,7 +4,9 @@ using Ordo.Ordering;
 
 namespace Ordo.Simulation;
 
-/// <summary>Drives the product's <see cref="LogDuties"/> in simulated time, as <c>StorageThread</c> does on a thread.</summary>
+/// <summary>
+/// Drives the product's <see cref="LogDuties"/> in simulated time, as <c>StorageThread</c> does on a thread.
+/// </summary>
 internal sealed class LogWork
 {
     private readonly World _world;
@@ -39,7 +41,9 @@ internal sealed class LogWork
     /// <summary>Starts to work.</summary>
     public void Start() => Step();
 
-    /// <summary>The member stops as it is asked to: what was given is written, and sealed. False when the process ended of it.</summary>
+    /// <summary>
+    /// The member stops as it is asked to: what was given is written, and sealed. False when the process ended of it.
+    /// </summary>
     public bool Finish() => _process.OnDisk(_duties.Finish);
 
     private void Take(LogJob job)

@@ -9,8 +9,8 @@ using Ordo.Storage;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// One life of a member: the shell that <c>MemberHost</c> is in production, with the world's disk, network and clock. What it turns is the
-/// product's <see cref="Node.Member"/>.
+/// One life of a member: the shell that <c>MemberHost</c> is in production, with the world's disk, network and clock.
+/// What it turns is the product's <see cref="Node.Member"/>.
 /// </summary>
 internal sealed class MemberProcess
 {
@@ -69,10 +69,18 @@ internal sealed class MemberProcess
     public Incarnation Remembers(MemberId member) => _log?.Noted.Of(member) ?? default;
 
     /// <summary>What this process greets a peer with.</summary>
-    public Hello HelloTo(MemberId peer) => AsKnown(Formation.HelloTo(peer, Member?.Notes.Of(peer))) with { Level = Host.Level };
+    public Hello HelloTo(MemberId peer) =>
+        AsKnown(Formation.HelloTo(peer, Member?.Notes.Of(peer))) with
+        {
+            Level = Host.Level,
+        };
 
     /// <summary>A program of before neither says nor hears that a directory is damaged.</summary>
-    private Hello AsKnown(Hello hello) => hello with { IsDamaged = hello.IsDamaged && Host.Level >= FeatureLevel.Restores };
+    private Hello AsKnown(Hello hello) =>
+        hello with
+        {
+            IsDamaged = hello.IsDamaged && Host.Level >= FeatureLevel.Restores,
+        };
 
     /// <summary>Takes a peer's greeting, and gives why the connection is of no use.</summary>
     public Refusal? Take(Hello hello)
@@ -191,12 +199,14 @@ internal sealed class MemberProcess
     public void Answered(Attempt attempt) => _clients.Remove(attempt.Number);
 
     /// <summary>
-    /// Lets something happen in this process after a span of the world's time; not at all when it has ended, later when it is paused.
+    /// Lets something happen in this process after a span of the world's time; not at all when it has ended, later when
+    /// it is paused.
     /// </summary>
     public void Later(TimeSpan span, Action what) => _world.Events.After(span, () => WhenRunning(what));
 
     /// <summary>The same for what needs the disk, which may take no orders then.</summary>
-    public void LaterOnDisk(TimeSpan span, Action what) => Later(span, () => Host.OnceDiskAnswers(() => WhenRunning(what)));
+    public void LaterOnDisk(TimeSpan span, Action what) =>
+        Later(span, () => Host.OnceDiskAnswers(() => WhenRunning(what)));
 
     /// <summary>Does something to the disk. False when the process ended of it.</summary>
     public bool OnDisk(Action what)
@@ -222,7 +232,14 @@ internal sealed class MemberProcess
             Abandon();
             Host.Stopped(failure.Message);
         }
-        catch (Exception failure) when (failure is StorageException or StateCorruptException or MemberInvariantException or IOException or ArgumentException)
+        catch (Exception failure)
+            when (failure
+                    is StorageException
+                        or StateCorruptException
+                        or MemberInvariantException
+                        or IOException
+                        or ArgumentException
+            )
         {
             throw new Violation("MembersStand", $"M{Id} stops without a reason: {failure.Message}", failure);
         }
@@ -251,7 +268,8 @@ internal sealed class MemberProcess
     }
 
     /// <summary>
-    /// The last steps of a graceful stop: who waits is told, and the log is closed as it should be. False when the process ended of it.
+    /// The last steps of a graceful stop: who waits is told, and the log is closed as it should be. False when the
+    /// process ended of it.
     /// </summary>
     public bool Finish()
     {
@@ -285,11 +303,17 @@ internal sealed class MemberProcess
 
     private Formation LoadFormation()
     {
-        IReadOnlyList<MemberId> members = _world.Carrier is null ? _world.Members : [.. _world.Members, Formation.Carrier];
-        var identity = SmallFile.TryLoad(Host.Disk, IdentityName) is { } bytes
-            ? RosterCodec.TryRead(bytes) ?? throw new Violation("MembersStand", $"the identity of M{Id} cannot be read")
-            : _world.Carrier is not null ? Formation.Under("simulated", members, new DirectoryIdentity(Id, _world.NewGuid(), Roster: null))
-            : _world.Profile.FormsByName && !Host.IsNew ? Formation.ByName("simulated", _world.Members, Id) : new DirectoryIdentity(Id, _world.NewGuid(), Roster: null);
+        IReadOnlyList<MemberId> members = _world.Carrier is null
+            ? _world.Members
+            : [.. _world.Members, Formation.Carrier];
+        var identity =
+            SmallFile.TryLoad(Host.Disk, IdentityName) is { } bytes
+                ? RosterCodec.TryRead(bytes)
+                    ?? throw new Violation("MembersStand", $"the identity of M{Id} cannot be read")
+            : _world.Carrier is not null
+                ? Formation.Under("simulated", members, new DirectoryIdentity(Id, _world.NewGuid(), Roster: null))
+            : _world.Profile.FormsByName && !Host.IsNew ? Formation.ByName("simulated", _world.Members, Id)
+            : new DirectoryIdentity(Id, _world.NewGuid(), Roster: null);
         return new Formation(members, identity, bootstrap: !Host.IsNew, _world.NewGuid());
     }
 
@@ -308,7 +332,12 @@ internal sealed class MemberProcess
         try
         {
             _storage = MemberStorage.Open(
-                Host.Disk, new LogIdentity(Formation.Identity.Roster!.Cluster, Id), _world.Profile.WalOptions(), (uint)_random.NextBits(), Incarnation.FirstBoot(Formation.Identity.Id));
+                Host.Disk,
+                new LogIdentity(Formation.Identity.Roster!.Cluster, Id),
+                _world.Profile.WalOptions(),
+                (uint)_random.NextBits(),
+                Incarnation.FirstBoot(Formation.Identity.Id)
+            );
         }
         catch (DamagedException damage) when (Host.IsDamaged && Formation.TryAskForAnother())
         {
@@ -330,9 +359,16 @@ internal sealed class MemberProcess
         _snapshots = new SnapshotWork(_world, this, storage, _log);
         _log.Start();
         _world.Watch.Started(this, storage.Recovered);
-        Member = new Member(_world.Profile.MemberOptions(Formation.Identity), storage.Recovered, _random.NextBits(), Time);
+        Member = new Member(
+            _world.Profile.MemberOptions(Formation.Identity),
+            storage.Recovered,
+            _random.NextBits(),
+            Time
+        );
         Carrier = _world.Carrier?.Invoke(this, storage.Recovered);
-        _world.Trace.Line($"M{Id} runs as boot {Member.Boot} in term {Member.Order.Term}, log ..{Member.Order.LastIndex}");
+        _world.Trace.Line(
+            $"M{Id} runs as boot {Member.Boot} in term {Member.Order.Term}, log ..{Member.Order.LastIndex}"
+        );
         ComeToTurn();
     }
 
@@ -399,7 +435,13 @@ internal sealed class MemberProcess
         {
             return turn();
         }
-        catch (Exception broken) when (broken is OrderInvariantException or MemberInvariantException or StateCorruptException or MalformedCommandException)
+        catch (Exception broken)
+            when (broken
+                    is OrderInvariantException
+                        or MemberInvariantException
+                        or StateCorruptException
+                        or MalformedCommandException
+            )
         {
             throw new Violation("MembersStand", $"M{Id} stops by itself: {broken.Message}", broken);
         }
@@ -438,7 +480,9 @@ internal sealed class MemberProcess
         }
     }
 
-    /// <summary>As in production, the timer is only ever set to an earlier instant; a turn too many does no harm.</summary>
+    /// <summary>
+    /// As in production, the timer is only ever set to an earlier instant; a turn too many does no harm.
+    /// </summary>
     private void Arm(Instant next)
     {
         if (next < _armed)

@@ -32,7 +32,9 @@ internal sealed class Network
     /// <summary>All links that end at a member.</summary>
     public IEnumerable<Link> To(MemberId member) => _links.Values.Where(link => link.To == member);
 
-    /// <summary>A process runs: it dials its peers, and what was connected to an earlier life of it finds out.</summary>
+    /// <summary>
+    /// A process runs: it dials its peers, and what was connected to an earlier life of it finds out.
+    /// </summary>
     public void Started(MemberProcess process)
     {
         foreach (var link in From(process.Id))
@@ -56,7 +58,8 @@ internal sealed class Network
     }
 
     /// <summary>
-    /// A process has ended. When only the process ended, its system closes the connections; when the power went, nobody tells.
+    /// A process has ended. When only the process ended, its system closes the connections; when the power went, nobody
+    /// tells.
     /// </summary>
     public void Ended(MemberProcess process, bool told)
     {

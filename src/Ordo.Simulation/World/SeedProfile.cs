@@ -6,13 +6,14 @@ using Ordo.Storage;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// What a seed draws once, before anything happens: the size of the cluster, the options of its members, the character of network, disk and
-/// load.
+/// What a seed draws once, before anything happens: the size of the cluster, the options of its members, the character
+/// of network, disk and load.
 /// </summary>
 internal sealed record SeedProfile
 {
     /// <summary>
-    /// A command of the simulated clients, encoded, with what the log puts around it; small, so that small segments hold many.
+    /// A command of the simulated clients, encoded, with what the log puts around it; small, so that small segments
+    /// hold many.
     /// </summary>
     private const int LargestCommandBytes = 512;
 
@@ -20,11 +21,14 @@ internal sealed record SeedProfile
     public required int Members { get; init; }
 
     /// <summary>
-    /// Whether the members form the cluster by meeting, as <c>serve --bootstrap</c> does, instead of being formed at once.
+    /// Whether the members form the cluster by meeting, as <c>serve --bootstrap</c> does, instead of being formed at
+    /// once.
     /// </summary>
     public required bool FormsByMeeting { get; init; }
 
-    /// <summary>Whether a name stands for the cluster instead, so that a majority begins and one member comes late.</summary>
+    /// <summary>
+    /// Whether a name stands for the cluster instead, so that a majority begins and one member comes late.
+    /// </summary>
     public required bool FormsByName { get; init; }
 
     /// <summary>The size of a log segment in bytes.</summary>
@@ -78,14 +82,17 @@ internal sealed record SeedProfile
     /// <summary>Whether the members are updated one by one while clients already ask for topics.</summary>
     public required bool BeginsOld { get; init; }
 
-    /// <summary>What all topics may take; little in some seeds, so that messages go to make room, and publications are refused.</summary>
+    /// <summary>
+    /// What all topics may take; little in some seeds, so that messages go to make room, and publications are refused.
+    /// </summary>
     public required long TopicRoom { get; init; }
 
     /// <summary>What faults are drawn from.</summary>
     public required FaultTheme Theme { get; init; }
 
     /// <summary>
-    /// Over links slower than this, a log is not searched entry by entry for the place where it agrees: it takes minutes.
+    /// Over links slower than this, a log is not searched entry by entry for the place where it agrees: it takes
+    /// minutes.
     /// </summary>
     private static readonly TimeSpan SlowWayBack = TimeSpan.FromMilliseconds(2);
 
@@ -99,15 +106,30 @@ internal sealed record SeedProfile
         var formsByName = random.Chance(0.2);
         return new SeedProfile
         {
-            Members = theme.Members ?? (random.Below(20) switch { < 2 => 1, < 16 => 3, _ => 5 }),
+            Members = theme.Members
+                ?? (
+                    random.Below(20) switch
+                    {
+                        < 2 => 1,
+                        < 16 => 3,
+                        _ => 5,
+                    }
+                ),
             Theme = theme,
             FormsByMeeting = random.Chance(0.2),
             FormsByName = formsByName,
             SegmentBytes = segmentBytes,
-            SnapshotEveryBytes = theme.IsAboutSnapshots ? random.Between(500, 4_000) : random.Chance(0.75) ? random.Between(1_000, 40_000) : 1_000_000,
-            KeepEntries = theme.IsAboutSnapshots || random.Chance(0.4) ? (int)random.Between(0, 3) : random.Chance(0.4) ? 40 : 1000,
+            SnapshotEveryBytes =
+                theme.IsAboutSnapshots ? random.Between(500, 4_000)
+                : random.Chance(0.75) ? random.Between(1_000, 40_000)
+                : 1_000_000,
+            KeepEntries =
+                theme.IsAboutSnapshots || random.Chance(0.4) ? (int)random.Between(0, 3)
+                : random.Chance(0.4) ? 40
+                : 1000,
             MaxAppendBytes = theme.IsAboutElections || random.Chance(0.2) ? 1 : (int)random.Between(200, 20_000),
-            ElectionTimeout = theme.ElectionTimeout ?? random.Between(TimeSpan.FromMilliseconds(120), TimeSpan.FromMilliseconds(300)),
+            ElectionTimeout = theme.ElectionTimeout
+                ?? random.Between(TimeSpan.FromMilliseconds(120), TimeSpan.FromMilliseconds(300)),
             PreVote = random.Chance(theme.IsAboutElections ? 0.4 : 0.9),
             CheckQuorum = random.Chance(theme.IsAboutSnapshots ? 0.5 : 0.9),
             ConflictHints = !network.KeepsOrder || network.MaxDelay > SlowWayBack || formsByName || random.Chance(0.7), // Without hints, the way back goes one by one.
@@ -127,39 +149,41 @@ internal sealed record SeedProfile
     }
 
     /// <summary>The options of one member.</summary>
-    public MemberOptions MemberOptions(DirectoryIdentity identity) => new()
-    {
-        Roster = identity.Roster!,
-        SnapshotEveryBytes = SnapshotEveryBytes,
-        KeepEntries = KeepEntries,
-        MaxPendingCommands = MaxPendingCommands,
-        TopicRoom = TopicRoom,
-        MaxForwardBytes = Math.Max(MaxAppendBytes, LargestCommandBytes),
-        Raft = new RaftOptions
+    public MemberOptions MemberOptions(DirectoryIdentity identity) =>
+        new()
         {
-            Self = identity.Id,
-            Voters = identity.Roster!.Membership.Voters,
-            ElectionTimeoutMin = ElectionTimeout,
-            ElectionTimeoutMax = 2 * ElectionTimeout,
-            HeartbeatInterval = ElectionTimeout / 6,
-            PreVote = PreVote,
-            CheckQuorum = CheckQuorum,
-            ConflictHints = ConflictHints,
-            ClosedLinkStagger = ClosedLinkFastPath ? TimeSpan.FromMilliseconds(30) : TimeSpan.Zero,
-            MaxAppendBytes = MaxAppendBytes,
-            MaxInflightAppends = MaxAppendBytes == 1 ? 256 : 16,
-            MaxPersistBytes = SegmentBytes / 4,
-            SnapshotChunkBytes = Math.Max(256, SegmentBytes / 8),
-            MaxDeliveredEntries = MaxDeliveredEntries,
-            SnapshotRetryAfter = 2 * ElectionTimeout,
-        },
-    };
+            Roster = identity.Roster!,
+            SnapshotEveryBytes = SnapshotEveryBytes,
+            KeepEntries = KeepEntries,
+            MaxPendingCommands = MaxPendingCommands,
+            TopicRoom = TopicRoom,
+            MaxForwardBytes = Math.Max(MaxAppendBytes, LargestCommandBytes),
+            Raft = new RaftOptions
+            {
+                Self = identity.Id,
+                Voters = identity.Roster!.Membership.Voters,
+                ElectionTimeoutMin = ElectionTimeout,
+                ElectionTimeoutMax = 2 * ElectionTimeout,
+                HeartbeatInterval = ElectionTimeout / 6,
+                PreVote = PreVote,
+                CheckQuorum = CheckQuorum,
+                ConflictHints = ConflictHints,
+                ClosedLinkStagger = ClosedLinkFastPath ? TimeSpan.FromMilliseconds(30) : TimeSpan.Zero,
+                MaxAppendBytes = MaxAppendBytes,
+                MaxInflightAppends = MaxAppendBytes == 1 ? 256 : 16,
+                MaxPersistBytes = SegmentBytes / 4,
+                SnapshotChunkBytes = Math.Max(256, SegmentBytes / 8),
+                MaxDeliveredEntries = MaxDeliveredEntries,
+                SnapshotRetryAfter = 2 * ElectionTimeout,
+            },
+        };
 
     /// <summary>The options of a member's log: a record of the largest batch fits into a segment.</summary>
-    public WalOptions WalOptions() => new()
-    {
-        SegmentBytes = SegmentBytes,
-        MaxPayloadBytes = SegmentBytes / 2,
-        ReserveBytes = SegmentBytes / 8,
-    };
+    public WalOptions WalOptions() =>
+        new()
+        {
+            SegmentBytes = SegmentBytes,
+            MaxPayloadBytes = SegmentBytes / 2,
+            ReserveBytes = SegmentBytes / 8,
+        };
 }

@@ -3,7 +3,9 @@ using Ordo.Node;
 
 namespace Ordo.Simulation;
 
-/// <summary>Does the jobs of the product's <see cref="SnapshotDuties"/> in simulated time, one after the other.</summary>
+/// <summary>
+/// Does the jobs of the product's <see cref="SnapshotDuties"/> in simulated time, one after the other.
+/// </summary>
 internal sealed class SnapshotWork
 {
     private readonly World _world;
@@ -40,7 +42,9 @@ internal sealed class SnapshotWork
         _busy = _jobs.TryDequeue(out var job);
         if (_busy)
         {
-            var span = _process.Host.DiskSlowness * _random.Between(TimeSpan.FromMicroseconds(100), TimeSpan.FromMilliseconds(20));
+            var span =
+                _process.Host.DiskSlowness
+                * _random.Between(TimeSpan.FromMicroseconds(100), TimeSpan.FromMilliseconds(20));
             _process.LaterOnDisk(span, () =>
             {
                 if (_process.OnDisk(job!))
@@ -69,7 +73,10 @@ internal sealed class SnapshotWork
                 _world.Trace.Line($"M{_process.Id} writes anew what is damaged: {damage.Finding}");
                 break;
             case DamageInput damage:
-                throw new Violation("MembersStand", $"M{_process.Id} takes a sound disk for a damaged one: {damage.Finding}");
+                throw new Violation(
+                    "MembersStand",
+                    $"M{_process.Id} takes a sound disk for a damaged one: {damage.Finding}"
+                );
             case SnapshotOpenedInput:
                 counters.SnapshotsSent++;
                 break;

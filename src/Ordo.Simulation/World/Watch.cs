@@ -7,7 +7,8 @@ using Ordo.State;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Looks at the members from outside, after each turn and at each flush, and tells the checkers and the faults what there is to see.
+/// Looks at the members from outside, after each turn and at each flush, and tells the checkers and the faults what
+/// there is to see.
 /// </summary>
 internal sealed class Watch(World world)
 {
@@ -32,7 +33,9 @@ internal sealed class Watch(World world)
     /// <summary>Raised when a member has told a candidate that it votes for it.</summary>
     public Action<MemberProcess, MemberId>? OnVote { get; set; }
 
-    /// <summary>Raised when a leader delivers something for the first time in its term, before it has told anybody.</summary>
+    /// <summary>
+    /// Raised when a leader delivers something for the first time in its term, before it has told anybody.
+    /// </summary>
     public Action<MemberProcess>? OnFirstDelivery { get; set; }
 
     /// <summary>Raised when a record is written and not flushed yet.</summary>
@@ -41,7 +44,9 @@ internal sealed class Watch(World world)
     /// <summary>Raised when a snapshot of the leader is durable and not yet told to the member.</summary>
     public Action<MemberProcess>? OnInstalled { get; set; }
 
-    /// <summary>Raised when a message is on its way, with the instant at which it arrives; without one when it is lost.</summary>
+    /// <summary>
+    /// Raised when a message is on its way, with the instant at which it arrives; without one when it is lost.
+    /// </summary>
     public Action<Link, PeerMessage, Instant?>? OnSent { get; set; }
 
     /// <summary>Raised when a client knows how its command ended.</summary>
@@ -61,7 +66,10 @@ internal sealed class Watch(World world)
     {
         if (from.Host.HasOldCopy || to.Host.HasOldCopy)
         {
-            throw new Violation("OldCopy", $"M{from.Id} takes part with M{to.Id}, and one of them has an older copy of its directory");
+            throw new Violation(
+                "OldCopy",
+                $"M{from.Id} takes part with M{to.Id}, and one of them has an older copy of its directory"
+            );
         }
     }
 
@@ -159,7 +167,8 @@ internal sealed class Watch(World world)
     }
 
     /// <summary>
-    /// What was delivered lies between what was applied before and now; an installed snapshot covers what the log no longer holds.
+    /// What was delivered lies between what was applied before and now; an installed snapshot covers what the log no
+    /// longer holds.
     /// </summary>
     private void LookAtDelivery(MemberProcess process, Member member, View view)
     {

@@ -6,8 +6,8 @@ using Ordo.State;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// One run: a cluster of the product's members over simulated network, disks and clocks, with clients, faults and checkers. Everything
-/// happens on one thread and follows from the seed and the code.
+/// One run: a cluster of the product's members over simulated network, disks and clocks, with clients, faults and
+/// checkers. Everything happens on one thread and follows from the seed and the code.
 /// </summary>
 internal sealed class World
 {
@@ -28,12 +28,17 @@ internal sealed class World
     private long _attempts;
 
     public World(ulong seed, string? theme = null, TextWriter? trace = null)
-        : this(seed, SeedProfile.Draw(RandomFor(seed, "profile"), theme), trace)
-    {
-    }
+        : this(seed, SeedProfile.Draw(RandomFor(seed, "profile"), theme), trace) { }
 
-    /// <param name="carrier">Connects a member that has read its directory to what orders in the place of the members.</param>
-    public World(ulong seed, SeedProfile profile, TextWriter? trace = null, Func<MemberProcess, Recovered, ICarrier>? carrier = null)
+    /// <param name="carrier">
+    /// Connects a member that has read its directory to what orders in the place of the members.
+    /// </param>
+    public World(
+        ulong seed,
+        SeedProfile profile,
+        TextWriter? trace = null,
+        Func<MemberProcess, Recovered, ICarrier>? carrier = null
+    )
     {
         Carrier = carrier;
         _seed = seed;
@@ -48,7 +53,10 @@ internal sealed class World
         Faults = new FaultPlan(this);
         MemberFaults = new MemberFaults(this);
         var first = _random.Below(Hosts.Count);
-        UnreliableClocks = [.. Enumerable.Range(first, (Hosts.Count - 1) / 2).Select(place => Hosts[place % Hosts.Count])];
+        UnreliableClocks =
+        [
+            .. Enumerable.Range(first, (Hosts.Count - 1) / 2).Select(place => Hosts[place % Hosts.Count]),
+        ];
         foreach (var host in UnreliableClocks.Where(_ => _random.Chance(0.5)))
         {
             host.Clock.WallOffsetMs = ClockFaults.WrongBy(_random, alone: false);
@@ -159,7 +167,9 @@ internal sealed class World
         foreach (var host in Profile.HasTopics && Profile.BeginsOld && !Profile.FormsByName ? Hosts : [])
         {
             host.Install(FeatureLevel.First);
-            Events.After(_random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15)), () => host.Install(FeatureLevel.Known));
+            Events.After(_random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15)), () =>
+                host.Install(FeatureLevel.Known)
+            );
         }
 
         foreach (var host in Hosts)
@@ -187,7 +197,12 @@ internal sealed class World
         if (Profile.HasTopics)
         {
             var next = Profile.Clients + 1;
-            _clients.AddRange([new NamedReader(this, next, Client.News), new NamedReader(this, next + 1, Client.Brief), new Replica(this, next + 2), new Replica(this, next + 3)]);
+            _clients.AddRange([
+                new NamedReader(this, next, Client.News),
+                new NamedReader(this, next + 1, Client.Brief),
+                new Replica(this, next + 2),
+                new Replica(this, next + 3),
+            ]);
         }
 
         if (RandomFor("documents").Chance(0.4))
@@ -201,25 +216,33 @@ internal sealed class World
     /// <summary>Lets everything happen that is due before an instant.</summary>
     public void RunUntil(Instant instant)
     {
-        while (Events.RunNext(instant))
-        {
-        }
+        while (Events.RunNext(instant)) { }
     }
 
-    /// <summary>Members whose disks were lost are brought back, which takes no longer than the operator's steps and a catch-up.</summary>
+    /// <summary>
+    /// Members whose disks were lost are brought back, which takes no longer than the operator's steps and a catch-up.
+    /// </summary>
     private void WaitForMembers()
     {
-        for (var limit = Events.Now + RestLimit; MemberFaults.UnderWay > 0; RunUntil(Events.Now + TimeSpan.FromMilliseconds(100)))
+        for (
+            var limit = Events.Now + RestLimit;
+            MemberFaults.UnderWay > 0;
+            RunUntil(Events.Now + TimeSpan.FromMilliseconds(100))
+        )
         {
             if (Events.Now >= limit)
             {
-                throw new Violation(nameof(Liveness), "long after the last fault a member that was replaced does not vote yet");
+                throw new Violation(
+                    nameof(Liveness),
+                    "long after the last fault a member that was replaced does not vote yet"
+                );
             }
         }
     }
 
     /// <summary>
-    /// Nothing is wrong but one disk, that of a leader or of the next one, which hangs: the others are a sound majority, and go on.
+    /// Nothing is wrong but one disk, that of a leader or of the next one, which hangs: the others are a sound
+    /// majority, and go on.
     /// </summary>
     private void HangOneDisk()
     {
@@ -250,7 +273,10 @@ internal sealed class World
         {
             if (Events.Now >= limit)
             {
-                throw new Violation(nameof(Liveness), $"long after the last fault only {Counters.Operations} requests have ended");
+                throw new Violation(
+                    nameof(Liveness),
+                    $"long after the last fault only {Counters.Operations} requests have ended"
+                );
             }
 
             RunUntil(Events.Now + TimeSpan.FromSeconds(1));
@@ -289,13 +315,20 @@ internal sealed class World
 
     private void ReadRegisters()
     {
-        foreach (var state in Hosts.Select(host => host.Serving!.Member!.State).Where(state => state.Registers.Count > 0))
+        foreach (
+            var state in Hosts.Select(host => host.Serving!.Member!.State).Where(state => state.Registers.Count > 0)
+        )
         {
-            Checks.Numbers.Finish(state.Registers.Read(DocumentClient.Invoices, new RegisterQuery(), default, state.Position, int.MaxValue).Page!.Numbers);
+            Checks.Numbers.Finish(
+                state
+                    .Registers.Read(DocumentClient.Invoices, new RegisterQuery(), default, state.Position, int.MaxValue)
+                    .Page!.Numbers
+            );
         }
     }
 
-    private static SeededRandom RandomFor(ulong seed, string part) => new(Hash64.Of(Encoding.UTF8.GetBytes(part), seed));
+    private static SeededRandom RandomFor(ulong seed, string part) =>
+        new(Hash64.Of(Encoding.UTF8.GetBytes(part), seed));
 
     private int Unfinished() => _clients.Count(client => !client.IsDone) + MemberFaults.UnderWay;
 

@@ -33,7 +33,10 @@ public sealed class AccessTable : IStateFeature
             return CommandResult.Of(CommandStatus.NotFound);
         }
 
-        var user = asked.User with { Digest = asked.Digest.IsEmpty && before is not null ? before.Digest : asked.Digest };
+        var user = asked.User with
+        {
+            Digest = asked.Digest.IsEmpty && before is not null ? before.Digest : asked.Digest,
+        };
         List<AccessUser> after = asked.Rules.Count == 0 ? others : [.. others, user];
         if (after.Count > MaxUsers || !after.Exists(one => one.IsAdmin))
         {
@@ -44,9 +47,7 @@ public sealed class AccessTable : IStateFeature
         return CommandResult.Of(CommandStatus.Ok) with { Existed = before is not null };
     }
 
-    void IStateFeature.Sweep(long timeMs)
-    {
-    }
+    void IStateFeature.Sweep(long timeMs) { }
 
     bool IStateFeature.TryFindAnswer(Command command, ulong digest, long timeMs, out CommandResult result)
     {

@@ -25,7 +25,9 @@ public enum Right : byte
 public readonly record struct AccessRule(Right Right, string Prefix);
 
 /// <summary>Somebody who may do something.</summary>
-/// <param name="Digest">The SHA-256 hash of the token that proves it; empty for who shows a certificate with this name only.</param>
+/// <param name="Digest">
+/// The SHA-256 hash of the token that proves it; empty for who shows a certificate with this name only.
+/// </param>
 public sealed record AccessUser(string Name, ReadOnlyMemory<byte> Digest, IReadOnlyList<AccessRule> Rules)
 {
     public const int DigestBytes = 32;
@@ -35,14 +37,26 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> Digest, IReadO
     public bool IsAdmin => May(Right.Admin, "");
 
     /// <summary>Whether the right is there on a name; on what has no name, it must be there on everything.</summary>
-    public bool May(Right right, string name) => right == Right.None || Rules.Any(rule => rule.Right >= right && name.StartsWith(rule.Prefix, StringComparison.Ordinal));
+    public bool May(Right right, string name) =>
+        right == Right.None
+        || Rules.Any(rule => rule.Right >= right && name.StartsWith(rule.Prefix, StringComparison.Ordinal));
 
     /// <summary>One line that says what is wrong, or null.</summary>
     internal string? Check() =>
         SequenceName.Check(Name, of: "user")
-        ?? (Digest.Length is 0 or DigestBytes ? null : $"The hash of a token has {DigestBytes} bytes, not {Digest.Length}.")
+        ?? (
+            Digest.Length is 0 or DigestBytes
+                ? null
+                : $"The hash of a token has {DigestBytes} bytes, not {Digest.Length}."
+        )
         ?? (Rules.Count <= MaxRules ? null : $"A user has at most {MaxRules} rights, not {Rules.Count}.")
-        ?? Rules.Select(rule => rule.Right is Right.None or > Right.Admin ? "A right is read, take or admin." : rule.Prefix.Length == 0 ? null : SequenceName.Check(rule.Prefix, of: "prefix")).FirstOrDefault(wrong => wrong is not null);
+        ?? Rules
+            .Select(rule =>
+                rule.Right is Right.None or > Right.Admin ? "A right is read, take or admin."
+                : rule.Prefix.Length == 0 ? null
+                : SequenceName.Check(rule.Prefix, of: "prefix")
+            )
+            .FirstOrDefault(wrong => wrong is not null);
 
     internal void WriteTo(ByteWriter writer)
     {
@@ -75,10 +89,19 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> Digest, IReadO
     }
 }
 
-/// <summary>Gives a user rights instead of those it had; none removes it. Somebody must stay who may do everything.</summary>
+/// <summary>
+/// Gives a user rights instead of those it had; none removes it. Somebody must stay who may do everything.
+/// </summary>
 /// <param name="Digest">Of a new token; empty keeps the one there is.</param>
-/// <param name="OnlyFirst">Whether it does nothing once there is a user: each member of a new cluster asks for the first admin.</param>
-public sealed record SetAccessCommand(string Name, ReadOnlyMemory<byte> Digest, IReadOnlyList<AccessRule> Rules, bool OnlyFirst = false) : Command
+/// <param name="OnlyFirst">
+/// Whether it does nothing once there is a user: each member of a new cluster asks for the first admin.
+/// </param>
+public sealed record SetAccessCommand(
+    string Name,
+    ReadOnlyMemory<byte> Digest,
+    IReadOnlyList<AccessRule> Rules,
+    bool OnlyFirst = false
+) : Command
 {
     internal AccessUser User => new(Name, Digest, Rules);
 

@@ -5,9 +5,7 @@ namespace Ordo.State;
 /// <summary>What a client asks to be ordered. Each feature's folder holds its own commands.</summary>
 public abstract record Command
 {
-    private protected Command()
-    {
-    }
+    private protected Command() { }
 
     internal abstract CommandKind Kind { get; }
 
@@ -17,7 +15,9 @@ public abstract record Command
     /// <summary>The feature level from which on it may be ordered.</summary>
     public int Level => FeatureLevel.Of(Kind);
 
-    /// <summary>One line that says which field is wrong and what is allowed, or null when the command can be ordered.</summary>
+    /// <summary>
+    /// One line that says which field is wrong and what is allowed, or null when the command can be ordered.
+    /// </summary>
     public abstract string? Check();
 
     internal void WriteTo(ByteWriter writer)

@@ -7,15 +7,28 @@ namespace Ordo.State;
 /// <summary>Commands ↔ bytes, as they stand in log entries and peer messages (docs/FORMATS.md).</summary>
 public static class CommandCodec
 {
-    /// <summary>The longest encoded command (PROMISES, Limits). Batches, log records and peer frames are sized after it.</summary>
+    /// <summary>
+    /// The longest encoded command (PROMISES, Limits). Batches, log records and peer frames are sized after it.
+    /// </summary>
     public const int MaxBytes = 1 << 20;
 
-    /// <summary>The latest time stamp: the end of the year 9999, in unix milliseconds. Sums of times stay far from overflow.</summary>
+    /// <summary>
+    /// The latest time stamp: the end of the year 9999, in unix milliseconds. Sums of times stay far from overflow.
+    /// </summary>
     public const long MaxTimeMs = 253_402_300_799_999;
 
-    /// <summary>Appends one encoded command. One outside its limits throws; faces ask <see cref="Command.Check"/> before.</summary>
+    /// <summary>
+    /// Appends one encoded command. One outside its limits throws; faces ask <see cref="Command.Check"/> before.
+    /// </summary>
     /// <param name="taken">Goes with commands from the second feature level on; earlier members cannot read it.</param>
-    public static void Encode(ByteWriter writer, Origin origin, long timeMs, SessionPlace? session, Command command, Taken taken = default)
+    public static void Encode(
+        ByteWriter writer,
+        Origin origin,
+        long timeMs,
+        SessionPlace? session,
+        Command command,
+        Taken taken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(writer);
         ArgumentNullException.ThrowIfNull(command);
@@ -45,7 +58,9 @@ public static class CommandCodec
         return writer.ToArray();
     }
 
-    /// <summary>Whether the bytes are one valid command of this origin. Nothing else is ordered: no member could apply it.</summary>
+    /// <summary>
+    /// Whether the bytes are one valid command of this origin. Nothing else is ordered: no member could apply it.
+    /// </summary>
     /// <param name="isNews">Whether somebody may wait for what it changes: a reader of a topic.</param>
     public static bool IsCommandOf(Origin origin, ReadOnlySpan<byte> bytes, out bool isNews)
     {
@@ -54,7 +69,9 @@ public static class CommandCodec
         return isOf;
     }
 
-    /// <summary>Reads one encoded command. False when anything in it is malformed, outside its limits or left over.</summary>
+    /// <summary>
+    /// Reads one encoded command. False when anything in it is malformed, outside its limits or left over.
+    /// </summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out CommandEnvelope? envelope)
     {
         if (!CommandView.TryRead(bytes, out var view))
@@ -63,10 +80,22 @@ public static class CommandCodec
             return false;
         }
 
-        envelope = new CommandEnvelope(view.Head.Origin, view.Head.TimeMs, view.Head.Session, view.ToCommand(), view.Head.Taken.GetValueOrDefault());
+        envelope = new CommandEnvelope(
+            view.Head.Origin,
+            view.Head.TimeMs,
+            view.Head.Session,
+            view.ToCommand(),
+            view.Head.Taken.GetValueOrDefault()
+        );
         return true;
     }
 }
 
 /// <summary>One entry of the order in readable form. The time is the proposer's clock in unix milliseconds.</summary>
-public sealed record CommandEnvelope(Origin Origin, long TimeMs, SessionPlace? Session, Command Command, Taken Taken = default);
+public sealed record CommandEnvelope(
+    Origin Origin,
+    long TimeMs,
+    SessionPlace? Session,
+    Command Command,
+    Taken Taken = default
+);

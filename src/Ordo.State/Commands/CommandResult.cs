@@ -3,7 +3,9 @@ using Ordo.Machine;
 
 namespace Ordo.State;
 
-/// <summary>The result of one command; fields that its kind does not set are 0. A value, so that executing allocates nothing.</summary>
+/// <summary>
+/// The result of one command; fields that its kind does not set are 0. A value, so that executing allocates nothing.
+/// </summary>
 public readonly record struct CommandResult
 {
     private const int MaxFlags = 0b11;
@@ -20,14 +22,22 @@ public readonly record struct CommandResult
 
     public CommandStatus Status { get; init; }
 
-    /// <summary>Whether this is the answer of an earlier execution, found by its key or by its session's request number.</summary>
+    /// <summary>
+    /// Whether this is the answer of an earlier execution, found by its key or by its session's request number.
+    /// </summary>
     public bool Repeated
     {
         get => _found != FoundBy.Nothing;
-        init => _found = !value ? FoundBy.Nothing : _found == FoundBy.Key ? FoundBy.Key : FoundBy.Number;
+        init =>
+            _found =
+                !value ? FoundBy.Nothing
+                : _found == FoundBy.Key ? FoundBy.Key
+                : FoundBy.Number;
     }
 
-    /// <summary>Whether the key had its answer before this request. It stays as it was when a session's request is sent again.</summary>
+    /// <summary>
+    /// Whether the key had its answer before this request. It stays as it was when a session's request is sent again.
+    /// </summary>
     public bool KeyRepeated
     {
         get => _found == FoundBy.Key;
@@ -37,10 +47,14 @@ public readonly record struct CommandResult
     /// <summary>create: whether the sequence was there already, just as asked for.</summary>
     public bool Existed { get; init; }
 
-    /// <summary>next, publish: the first id or offset given; of a removed name the id that its sequence would have given next.</summary>
+    /// <summary>
+    /// next, publish: the first id or offset given; of a removed name the id that its sequence would have given next.
+    /// </summary>
     public long First { get; init; }
 
-    /// <summary>next, publish: the last id or offset given. create, set: the id before the next one (start − step at first).</summary>
+    /// <summary>
+    /// next, publish: the last id or offset given. create, set: the id before the next one (start − step at first).
+    /// </summary>
     public long Last { get; init; }
 
     /// <summary>create, set: the sequence's first id.</summary>
@@ -52,7 +66,9 @@ public readonly record struct CommandResult
     /// <summary>create, set: how long the sequence keeps keys, in milliseconds.</summary>
     public long KeyRetentionMs { get; init; }
 
-    /// <summary>next, publish with a key: the ordered time, in unix milliseconds, from which on the key is forgotten.</summary>
+    /// <summary>
+    /// next, publish with a key: the ordered time, in unix milliseconds, from which on the key is forgotten.
+    /// </summary>
     public long KeyExpiresMs { get; init; }
 
     /// <summary>open session: the session's id.</summary>

@@ -12,7 +12,10 @@ public enum CommandStatus
     /// <summary>There is no sequence, or no topic, of that name.</summary>
     NotFound = 2,
 
-    /// <summary>The sequence exists with another start, step or key retention (the result tells), or the topic with other limits.</summary>
+    /// <summary>
+    /// The sequence exists with another start, step or key retention (the result tells), or the topic with other
+    /// limits.
+    /// </summary>
     Differs = 3,
 
     /// <summary>The sequence cannot give that many ids below 2⁶³; nothing changed.</summary>
@@ -30,10 +33,14 @@ public enum CommandStatus
     /// <summary>The session never existed, was closed, or was idle too long; nothing changed.</summary>
     SessionUnknown = 8,
 
-    /// <summary>The number is too far above the lowest awaited one (<see cref="SessionPlace.Window"/>); nothing changed.</summary>
+    /// <summary>
+    /// The number is too far above the lowest awaited one (<see cref="SessionPlace.Window"/>); nothing changed.
+    /// </summary>
     SessionWindow = 9,
 
-    /// <summary>The client said that it no longer waits for this number, so its answer is gone; nothing changed.</summary>
+    /// <summary>
+    /// The client said that it no longer waits for this number, so its answer is gone; nothing changed.
+    /// </summary>
     AnswerDropped = 10,
 
     /// <summary>There are <see cref="StateLimits.MaxSessions"/> sessions; nothing changed.</summary>
@@ -45,7 +52,9 @@ public enum CommandStatus
     /// <summary>The session used the request number for another request; nothing changed.</summary>
     NumberReused = 13,
 
-    /// <summary>The sequence was removed, and only a create brings its name back; nothing changed. The result has its next id.</summary>
+    /// <summary>
+    /// The sequence was removed, and only a create brings its name back; nothing changed. The result has its next id.
+    /// </summary>
     Removed = 14,
 
     /// <summary>The cluster is at a feature level that has no such command; nothing changed.</summary>
@@ -69,17 +78,23 @@ public enum CommandStatus
     /// <summary>There is no room for another user; nothing changed.</summary>
     AccessFull = 21,
 
-    /// <summary>The cluster was restored, and nobody has said yet from where on the sequence goes on; nothing changed.</summary>
+    /// <summary>
+    /// The cluster was restored, and nobody has said yet from where on the sequence goes on; nothing changed.
+    /// </summary>
     /// <remarks>The result has the id with which it would by the backup, and the time of the backup.</remarks>
     Restored = 22,
 
     /// <summary>The sequence has no format, so that it gives ids and no numbers with a text; nothing changed.</summary>
     NoRegister = 23,
 
-    /// <summary>The sequence has a format, and the request does not say what the document is dated; nothing changed.</summary>
+    /// <summary>
+    /// The sequence has a format, and the request does not say what the document is dated; nothing changed.
+    /// </summary>
     DateMissing = 24,
 
-    /// <summary>The period of the date is closed; nothing changed. The result has the time of closing instead of an expiry.</summary>
+    /// <summary>
+    /// The period of the date is closed; nothing changed. The result has the time of closing instead of an expiry.
+    /// </summary>
     PeriodClosed = 25,
 
     /// <summary>All registers together hold <see cref="StateLimits.MaxNumbers"/> numbers; nothing changed.</summary>

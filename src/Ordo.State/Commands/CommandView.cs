@@ -4,7 +4,9 @@ using Ordo.Machine;
 
 namespace Ordo.State;
 
-/// <summary>An encoded command, read in place so that applying allocates nothing. This is the one decoder of commands.</summary>
+/// <summary>
+/// An encoded command, read in place so that applying allocates nothing. This is the one decoder of commands.
+/// </summary>
 internal readonly ref struct CommandView
 {
     public EnvelopeHead Head { get; private init; }
@@ -24,18 +26,41 @@ internal readonly ref struct CommandView
     {
         var reader = new ByteReader(bytes);
         var head = EnvelopeHead.Read(ref reader);
-        view = new CommandView { Head = head, Body = bytes[reader.Position..], Kind = (CommandKind)reader.Byte() };
+        view = new CommandView
+        {
+            Head = head,
+            Body = bytes[reader.Position..],
+            Kind = (CommandKind)reader.Byte(),
+        };
         switch (view.Feature)
         {
-            case 0: SequenceRequest.Read(view.Kind, ref reader); break;
-            case 1: SessionCommands.Read(view.Kind, ref reader); break;
-            case 2 when view.Kind == CommandKind.RaiseLevel: FeatureLevel.ReadLevel(ref reader); break;
-            case 3: TopicRequest.Read(view.Kind, ref reader); break;
-            case 4: SetAccessCommand.Read(view.Kind, ref reader); break;
-            case 5 when view.Kind == CommandKind.Issue: IssueRequest.Read(ref reader); break;
-            case 5 when view.Kind == CommandKind.ReleaseNumbers: ReleaseCommand.ReadNumbers(ref reader); break;
-            case 5: RegisterCommand.Read(view.Kind, ref reader); break;
-            default: reader.Fail(); break;
+            case 0:
+                SequenceRequest.Read(view.Kind, ref reader);
+                break;
+            case 1:
+                SessionCommands.Read(view.Kind, ref reader);
+                break;
+            case 2 when view.Kind == CommandKind.RaiseLevel:
+                FeatureLevel.ReadLevel(ref reader);
+                break;
+            case 3:
+                TopicRequest.Read(view.Kind, ref reader);
+                break;
+            case 4:
+                SetAccessCommand.Read(view.Kind, ref reader);
+                break;
+            case 5 when view.Kind == CommandKind.Issue:
+                IssueRequest.Read(ref reader);
+                break;
+            case 5 when view.Kind == CommandKind.ReleaseNumbers:
+                ReleaseCommand.ReadNumbers(ref reader);
+                break;
+            case 5:
+                RegisterCommand.Read(view.Kind, ref reader);
+                break;
+            default:
+                reader.Fail();
+                break;
         }
 
         var isFirstLevel = FeatureLevel.Of(view.Kind) == FeatureLevel.First; // Members that know no other refuse what was taken.
@@ -48,7 +73,9 @@ internal readonly ref struct CommandView
         return Feature switch
         {
             0 => SequenceRequest.Read(Kind, ref fields).ToCommand(Kind),
-            1 => SessionCommands.Read(Kind, ref fields) is > 0 and var closed ? new CloseSessionCommand(closed) : new OpenSessionCommand(),
+            1 => SessionCommands.Read(Kind, ref fields) is > 0 and var closed
+                ? new CloseSessionCommand(closed)
+                : new OpenSessionCommand(),
             2 => new RaiseLevelCommand(FeatureLevel.ReadLevel(ref fields)),
             3 => TopicRequest.Read(Kind, ref fields).ToCommand(Kind),
             4 => SetAccessCommand.Read(Kind, ref fields),

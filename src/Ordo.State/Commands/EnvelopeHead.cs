@@ -3,7 +3,9 @@ using Ordo.Machine;
 
 namespace Ordo.State;
 
-/// <summary>What stands before every command: who submitted it first, when, and its place within a session if it has one.</summary>
+/// <summary>
+/// What stands before every command: who submitted it first, when, and its place within a session if it has one.
+/// </summary>
 internal readonly record struct EnvelopeHead(Origin Origin, long TimeMs, SessionPlace? Session, Taken? Taken = null)
 {
     private const byte HasSession = 1;
@@ -11,8 +13,9 @@ internal readonly record struct EnvelopeHead(Origin Origin, long TimeMs, Session
     private const byte HasTaken = 4;
 
     /// <summary>Whether the command is of the first form, which is read for ever and no longer written.</summary>
-    /// <remarks>A create of that form keeps keys for 24 hours where it does not say how long, and a remove leaves no trace. The form stands
-    /// in the head, so that a request sent again by a newer member is still the same request.</remarks>
+    /// <remarks>A create of that form keeps keys for 24 hours where it does not say how long, and a remove leaves no
+    /// trace. The form stands in the head, so that a request sent again by a newer member is still the same
+    /// request.</remarks>
     public bool IsFirstForm { get; private init; }
 
     /// <summary>One line that says what is wrong, or null.</summary>
@@ -34,7 +37,11 @@ internal readonly record struct EnvelopeHead(Origin Origin, long TimeMs, Session
         writer.Var(Origin.Boot);
         writer.Var(Origin.Number);
         writer.Var((ulong)TimeMs);
-        writer.Byte((byte)((Session.HasValue ? HasSession : 0) | (IsFirstForm ? 0 : IsOfToday) | (Taken.HasValue ? HasTaken : 0)));
+        writer.Byte(
+            (byte)(
+                (Session.HasValue ? HasSession : 0) | (IsFirstForm ? 0 : IsOfToday) | (Taken.HasValue ? HasTaken : 0)
+            )
+        );
         Session?.WriteTo(writer);
         Taken?.WriteTo(writer);
     }
@@ -56,8 +63,12 @@ internal readonly record struct EnvelopeHead(Origin Origin, long TimeMs, Session
     }
 }
 
-/// <summary>What the member that took a command adds to it: its wall clock, and how many bytes it lets all topics have.</summary>
-/// <remarks>It stands in the order, since every member must go by the same, and outside of what names a request.</remarks>
+/// <summary>
+/// What the member that took a command adds to it: its wall clock, and how many bytes it lets all topics have.
+/// </summary>
+/// <remarks>
+/// It stands in the order, since every member must go by the same, and outside of what names a request.
+/// </remarks>
 public readonly record struct Taken(long ClockMs, long TopicRoom)
 {
     internal void WriteTo(ByteWriter writer)

@@ -2,7 +2,9 @@ using Ordo.Machine;
 
 namespace Ordo.State;
 
-/// <summary>Where the state stands: the position and time of the last command applied, and the chain over all results so far.</summary>
+/// <summary>
+/// Where the state stands: the position and time of the last command applied, and the chain over all results so far.
+/// </summary>
 internal readonly record struct ClockRow(ulong Position, long TimeMs, ulong Chain) : IRecord
 {
     public void WriteTo(ByteWriter writer)
@@ -25,5 +27,7 @@ internal readonly record struct ClockRow(ulong Position, long TimeMs, ulong Chai
     }
 }
 
-/// <summary>Where and when in the order a command is executed: its position, and the ordered time in unix milliseconds.</summary>
+/// <summary>
+/// Where and when in the order a command is executed: its position, and the ordered time in unix milliseconds.
+/// </summary>
 internal readonly record struct Moment(ulong Position, long TimeMs);

@@ -2,14 +2,18 @@ using Ordo.Machine;
 
 namespace Ordo.State;
 
-/// <summary>One record of the state: the unit of hash and image. Its bytes are canonical, so equal states have equal bytes.</summary>
+/// <summary>
+/// One record of the state: the unit of hash and image. Its bytes are canonical, so equal states have equal bytes.
+/// </summary>
 internal interface IRecord
 {
     /// <summary>Writes the kind and then the fields.</summary>
     void WriteTo(ByteWriter writer);
 }
 
-/// <summary>The kinds of records, in the order in which an image holds them. A number is never given to another kind.</summary>
+/// <summary>
+/// The kinds of records, in the order in which an image holds them. A number is never given to another kind.
+/// </summary>
 internal enum RecordKind : byte
 {
     None = 0,

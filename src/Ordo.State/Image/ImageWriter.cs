@@ -3,7 +3,9 @@ using Ordo.Machine;
 
 namespace Ordo.State;
 
-/// <summary>Takes the records of an image one by one, sums their hashes and, with a sink, hands their bytes out in chunks.</summary>
+/// <summary>
+/// Takes the records of an image one by one, sums their hashes and, with a sink, hands their bytes out in chunks.
+/// </summary>
 internal sealed class ImageWriter(Action<ReadOnlySpan<byte>>? sink)
 {
     private readonly ByteWriter _chunk = new(StateImage.ChunkBytes + 1024);

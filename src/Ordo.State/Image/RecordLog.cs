@@ -4,10 +4,10 @@ using System.Diagnostics;
 
 namespace Ordo.State;
 
-/// <summary>The messages of one topic, or the numbers of one period, in a row, each as the very bytes that are hashed and stand in the
-/// image.</summary>
-/// <remarks>They lie one behind the other in blocks that are only written behind their last message. So what was captured, or given to a
-/// reader, stays as it is, and a hundred bytes take not much more than that.</remarks>
+/// <summary>The messages of one topic, or the numbers of one period, in a row, each as the very bytes that are hashed
+/// and stand in the image.</summary>
+/// <remarks>They lie one behind the other in blocks that are only written behind their last message. So what was
+/// captured, or given to a reader, stays as it is, and a hundred bytes take not much more than that.</remarks>
 internal sealed class RecordLog(int smallestBlock = RecordLog.SmallBlock)
 {
     private const int SmallBlock = 1024; // For the many topics with few messages; they grow with what is kept.
@@ -35,7 +35,9 @@ internal sealed class RecordLog(int smallestBlock = RecordLog.SmallBlock)
         }
     }
 
-    /// <summary>Begins again at an offset, as an image or the end of all messages has it. There must be no message.</summary>
+    /// <summary>
+    /// Begins again at an offset, as an image or the end of all messages has it. There must be no message.
+    /// </summary>
     public void StartAt(long offset)
     {
         Debug.Assert(Count == 0, "No message is lost.");
@@ -72,7 +74,8 @@ internal sealed class RecordLog(int smallestBlock = RecordLog.SmallBlock)
 
     private int BlockOf(long offset)
     {
-        int low = 0, high = _blocks.Count - 1;
+        int low = 0,
+            high = _blocks.Count - 1;
         while (low < high)
         {
             var middle = (low + high + 1) / 2;

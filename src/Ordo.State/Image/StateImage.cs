@@ -5,28 +5,37 @@ using System.Linq;
 namespace Ordo.State;
 
 /// <summary>The whole state at one position, for a snapshot. One thread at a time may use it.</summary>
-/// <remarks>Capturing copies small rows and shares what is immutable: another thread writes the image while the state goes on.</remarks>
+/// <remarks>
+/// Capturing copies small rows and shares what is immutable: another thread writes the image while the state goes on.
+/// </remarks>
 public sealed class StateImage
 {
     /// <summary>The newest format version: that of registers.</summary>
-    /// <remarks>In a restored cluster it is 6, since members came or went 5, with topics 4, with removed names 3, else 2.</remarks>
+    /// <remarks>
+    /// In a restored cluster it is 6, since members came or went 5, with topics 4, with removed names 3, else 2.
+    /// </remarks>
     public const byte FormatVersion = 7;
 
     internal const byte FirstFormatVersion = 2;
 
-    /// <summary>The version from which on images hold records of a kind. An image has the lowest one that its records need.</summary>
-    internal static byte VersionOf(RecordKind kind) => kind switch
-    {
-        < RecordKind.Removed => FirstFormatVersion,
-        RecordKind.Removed => 3,
-        RecordKind.End => FirstFormatVersion,
-        < RecordKind.Members => 4,
-        < RecordKind.Restored => 5,
-        < RecordKind.Register => 6,
-        _ => FormatVersion,
-    };
+    /// <summary>
+    /// The version from which on images hold records of a kind. An image has the lowest one that its records need.
+    /// </summary>
+    internal static byte VersionOf(RecordKind kind) =>
+        kind switch
+        {
+            < RecordKind.Removed => FirstFormatVersion,
+            RecordKind.Removed => 3,
+            RecordKind.End => FirstFormatVersion,
+            < RecordKind.Members => 4,
+            < RecordKind.Restored => 5,
+            < RecordKind.Register => 6,
+            _ => FormatVersion,
+        };
 
-    /// <summary>The size from which on a chunk is handed out: enough for one efficient write, and still in cache.</summary>
+    /// <summary>
+    /// The size from which on a chunk is handed out: enough for one efficient write, and still in cache.
+    /// </summary>
     public const int ChunkBytes = 64 * 1024;
 
     private readonly ClockRow _clock;
@@ -49,7 +58,9 @@ public sealed class StateImage
     public StateHash Hash { get; }
 
     /// <summary>Writes the image in chunks that are valid only during the call, and verifies it on the way.</summary>
-    /// <exception cref="StateCorruptException">The records do not fit the hash. The image has no end then: nothing accepts it.</exception>
+    /// <exception cref="StateCorruptException">
+    /// The records do not fit the hash. The image has no end then: nothing accepts it.
+    /// </exception>
     public void Write(Action<ReadOnlySpan<byte>> sink)
     {
         ArgumentNullException.ThrowIfNull(sink);
@@ -90,11 +101,14 @@ public sealed class StateImage
         if (recomputed != Hash.Content)
         {
             throw new StateCorruptException(
-                $"The state at position {Position} does not fit its hash: this member's memory changed by itself. " +
-                "Let it recover from its last snapshot and its peers, and test the machine's memory.");
+                $"The state at position {Position} does not fit its hash: this member's memory changed by itself. "
+                    + "Let it recover from its last snapshot and its peers, and test the machine's memory."
+            );
         }
     }
 }
 
-/// <summary>The state, or an image of it, does not fit its hash. The member stops, and recovers from a snapshot or its peers.</summary>
+/// <summary>
+/// The state, or an image of it, does not fit its hash. The member stops, and recovers from a snapshot or its peers.
+/// </summary>
 public sealed class StateCorruptException(string message) : Exception(message);

@@ -4,7 +4,9 @@ using Ordo.Machine;
 namespace Ordo.State;
 
 /// <summary>Builds a state from an image that arrives in chunks cut anywhere.</summary>
-/// <remarks>Each record is checked against limits, order and owner, and the whole against its hash: damage never gives a state.</remarks>
+/// <remarks>
+/// Each record is checked against limits, order and owner, and the whole against its hash: damage never gives a state.
+/// </remarks>
 public sealed class StateLoader
 {
     /// <summary>The longest record: what one command can bring, and some fields around it.</summary>
@@ -18,13 +20,13 @@ public sealed class StateLoader
     private byte _needed = StateImage.FirstFormatVersion;
 
     public StateLoader()
-        : this(StateLimits.Standard)
-    {
-    }
+        : this(StateLimits.Standard) { }
 
     internal StateLoader(StateLimits limits) => _state = new OrdoState(limits);
 
-    /// <summary>Takes the next bytes of the image. After a <see cref="StateCorruptException"/> the loader is of no more use.</summary>
+    /// <summary>
+    /// Takes the next bytes of the image. After a <see cref="StateCorruptException"/> the loader is of no more use.
+    /// </summary>
     public void Feed(ReadOnlySpan<byte> chunk)
     {
         if (_version == 0 && chunk.Length > 0)
@@ -36,7 +38,10 @@ public sealed class StateLoader
         // The record that was cut off gets what it lacks, and no more: the others are read where they are.
         while (_pending.Length > 0 && chunk.Length > 0)
         {
-            var lacks = TryFrame(_pending.Written, out var start, out var length) || length == 0 ? 1 : start + length - _pending.Length;
+            var lacks =
+                TryFrame(_pending.Written, out var start, out var length) || length == 0
+                    ? 1
+                    : start + length - _pending.Length;
             var taken = Math.Min(lacks, chunk.Length);
             _pending.Raw(chunk[..taken]);
             chunk = chunk[taken..];
@@ -51,14 +56,17 @@ public sealed class StateLoader
 
     /// <summary>The state, once all bytes are fed.</summary>
     public OrdoState Finish() =>
-        _last == RecordKind.End && _pending.Length == 0 ? _state : throw Damaged("it ends too early or goes on behind its end");
+        _last == RecordKind.End && _pending.Length == 0
+            ? _state
+            : throw Damaged("it ends too early or goes on behind its end");
 
     private void ReadVersion(byte version)
     {
         if (version is < StateImage.FirstFormatVersion or > StateImage.FormatVersion)
         {
             throw new StateCorruptException(
-                $"The state image has format version {version}; this program reads versions {StateImage.FirstFormatVersion} to {StateImage.FormatVersion}.");
+                $"The state image has format version {version}; this program reads versions {StateImage.FirstFormatVersion} to {StateImage.FormatVersion}."
+            );
         }
 
         _version = version;
@@ -115,18 +123,24 @@ public sealed class StateLoader
 
     /// <summary>Kinds rise; only what belongs to a sequence, a session or a topic alternates with its owner.</summary>
     /// <remarks>The version is the lowest that the records need.</remarks>
-    private bool FollowsOn(RecordKind kind) => (_last, kind) switch
-    {
-        (RecordKind.End, _) => false,
-        (RecordKind.None, _) => kind == RecordKind.Clock,
-        (_, RecordKind.End) => _needed == _version,
-        (RecordKind.Clock, RecordKind.Clock) => false,
-        (RecordKind.Key, RecordKind.Sequence) or (RecordKind.Answer, RecordKind.Session) or ( > RecordKind.Topic and < RecordKind.Members, RecordKind.Topic) or (RecordKind.CheckpointSeal, RecordKind.CheckpointPart) or (RecordKind.Number, RecordKind.Period) => true,
-        _ => kind >= _last,
-    };
+    private bool FollowsOn(RecordKind kind) =>
+        (_last, kind) switch
+        {
+            (RecordKind.End, _) => false,
+            (RecordKind.None, _) => kind == RecordKind.Clock,
+            (_, RecordKind.End) => _needed == _version,
+            (RecordKind.Clock, RecordKind.Clock) => false,
+            (RecordKind.Key, RecordKind.Sequence) => true,
+            (RecordKind.Answer, RecordKind.Session) => true,
+            (> RecordKind.Topic and < RecordKind.Members, RecordKind.Topic) => true,
+            (RecordKind.CheckpointSeal, RecordKind.CheckpointPart) => true,
+            (RecordKind.Number, RecordKind.Period) => true,
+            _ => kind >= _last,
+        };
 
     private bool EndFits(ref ByteReader reader) =>
         reader.UInt64() == _records && reader.UInt64() == _state.Hash.Content;
 
-    private StateCorruptException Damaged(string what) => new($"The state image is damaged behind record {_records}: {what}.");
+    private StateCorruptException Damaged(string what) =>
+        new($"The state image is damaged behind record {_records}: {what}.");
 }

@@ -5,7 +5,9 @@ using System.Text;
 namespace Ordo.State;
 
 /// <summary>Finds key records by the characters of their key.</summary>
-internal sealed class KeyComparer : IEqualityComparer<KeyRecord>, IAlternateEqualityComparer<ReadOnlySpan<byte>, KeyRecord>
+internal sealed class KeyComparer
+    : IEqualityComparer<KeyRecord>,
+        IAlternateEqualityComparer<ReadOnlySpan<byte>, KeyRecord>
 {
     public static KeyComparer Instance { get; } = new();
 
@@ -17,10 +19,12 @@ internal sealed class KeyComparer : IEqualityComparer<KeyRecord>, IAlternateEqua
 
     public int GetHashCode(ReadOnlySpan<byte> alternate)
     {
-        // The runtime's string hash is seeded per process: no client can choose keys that collide, and only the lookup may depend on it.
+        // The runtime's string hash is seeded per process: no client can choose keys that collide, and only the lookup
+        // may depend on it.
         Span<char> text = stackalloc char[RequestKey.MaxLength];
         return string.GetHashCode(text[..Encoding.ASCII.GetChars(alternate, text)], StringComparison.Ordinal);
     }
 
-    public KeyRecord Create(ReadOnlySpan<byte> alternate) => throw new NotSupportedException("A key alone makes no record.");
+    public KeyRecord Create(ReadOnlySpan<byte> alternate) =>
+        throw new NotSupportedException("A key alone makes no record.");
 }

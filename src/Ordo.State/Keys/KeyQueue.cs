@@ -3,8 +3,12 @@ using System.Diagnostics;
 
 namespace Ordo.State;
 
-/// <summary>The keys of one sequence in the order in which they came, which is the order in which they expire.</summary>
-/// <remarks>Chunks are only written behind their last record: a captured range stays as it is, and capturing costs nothing.</remarks>
+/// <summary>
+/// The keys of one sequence in the order in which they came, which is the order in which they expire.
+/// </summary>
+/// <remarks>
+/// Chunks are only written behind their last record: a captured range stays as it is, and capturing costs nothing.
+/// </remarks>
 internal sealed class KeyQueue
 {
     private const int FirstChunk = 4; // Small, for the many sequences with few keys.

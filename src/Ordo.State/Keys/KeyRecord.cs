@@ -4,7 +4,9 @@ using Ordo.Machine;
 namespace Ordo.State;
 
 /// <summary>One key and what it got, kept as the very bytes that are hashed and stand in the image.</summary>
-/// <remarks>One small immutable array per key keeps a million keys near 120 MB, and lets an image share them with the state.</remarks>
+/// <remarks>
+/// One small immutable array per key keeps a million keys near 120 MB, and lets an image share them with the state.
+/// </remarks>
 internal readonly struct KeyRecord
 {
     private const int KeyAt = 2;
@@ -19,7 +21,14 @@ internal readonly struct KeyRecord
     /// <summary>The ordered time, in unix milliseconds, from which on the key is forgotten.</summary>
     public long ExpiresMs => Read().ExpiresMs;
 
-    public static KeyRecord Create(ByteWriter scratch, RecordKind kind, ReadOnlySpan<byte> key, KeyedRequest request, long first, long expiresMs)
+    public static KeyRecord Create(
+        ByteWriter scratch,
+        RecordKind kind,
+        ReadOnlySpan<byte> key,
+        KeyedRequest request,
+        long first,
+        long expiresMs
+    )
     {
         scratch.Clear();
         scratch.Byte((byte)kind);
@@ -43,7 +52,9 @@ internal readonly struct KeyRecord
         record = new KeyRecord(bytes.ToArray());
         var reader = record.Fields();
         var (_, first, expiresMs) = Read(ref reader);
-        return reader.IsComplete && RequestKey.IsValid(record.Key) && first >= 0
+        return reader.IsComplete
+            && RequestKey.IsValid(record.Key)
+            && first >= 0
             && expiresMs is >= 0 and <= CommandCodec.MaxTimeMs + RequestKey.MaxRetentionMs;
     }
 
@@ -59,24 +70,24 @@ internal readonly struct KeyRecord
     private ByteReader Fields() => new(Bytes.AsSpan(KeyAt + Bytes[KeyAt - 1]));
 }
 
-/// <summary>What a request says besides its sequence and its key, kept whole because that is shorter; of a publication a digest.</summary>
+/// <summary>
+/// What a request says besides its sequence and its key, kept whole because that is shorter; of a publication a digest.
+/// </summary>
 internal readonly record struct KeyedRequest(ulong Packed)
 {
     public KeyedRequest(int count, bool createIfMissing)
-        : this(((ulong)count << 1) | (createIfMissing ? 1UL : 0UL))
-    {
-    }
+        : this(((ulong)count << 1) | (createIfMissing ? 1UL : 0UL)) { }
 
     private const int CountBits = 20;
     private const int DateAt = 1 + CountBits;
     private const int VoidAt = DateAt + 20;
     private const ulong Mask = (1 << CountBits) - 1;
 
-    /// <summary>The request for numbers of a register; the date is what they got, as a key counts whatever date comes with it.</summary>
+    /// <summary>
+    /// The request for numbers of a register; the date is what they got, as a key counts whatever date comes with it.
+    /// </summary>
     public KeyedRequest(int count, DateOnly date)
-        : this(((ulong)count << 1) | ((ulong)date.DayNumber << DateAt))
-    {
-    }
+        : this(((ulong)count << 1) | ((ulong)date.DayNumber << DateAt)) { }
 
     public int Count => (int)((Packed >> 1) & Mask);
 
@@ -87,5 +98,8 @@ internal readonly record struct KeyedRequest(ulong Packed)
 
     public KeyedRequest Voided => new(Packed | (1UL << VoidAt));
 
-    public bool IsValid => Count is >= 1 and <= SequenceRules.MaxCount && Packed >> VoidAt <= 1 && (int)((Packed >> DateAt) & Mask) <= PeriodRule.LastDate.DayNumber;
+    public bool IsValid =>
+        Count is >= 1 and <= SequenceRules.MaxCount
+        && Packed >> VoidAt <= 1
+        && (int)((Packed >> DateAt) & Mask) <= PeriodRule.LastDate.DayNumber;
 }

@@ -3,7 +3,9 @@ using System.Collections.Generic;
 
 namespace Ordo.State;
 
-/// <summary>The keys of all sequences and topics together (PROMISES 14). A key goes when its time has come, never to make room.</summary>
+/// <summary>
+/// The keys of all sequences and topics together (PROMISES 14). A key goes when its time has come, never to make room.
+/// </summary>
 internal sealed class KeyStore(ContentHash content, StateLimits limits)
 {
     /// <summary>Every table that is not empty, by its first expiry.</summary>
@@ -11,7 +13,10 @@ internal sealed class KeyStore(ContentHash content, StateLimits limits)
 
     public int Count { get; private set; }
 
-    /// <summary>Whether there is no room. Asked after <see cref="Sweep"/>: had that left an expired key, it had made room before.</summary>
+    /// <summary>
+    /// Whether there is no room. Asked after <see cref="Sweep"/>: had that left an expired key, it had made room
+    /// before.
+    /// </summary>
     public bool IsFull => Count >= limits.MaxKeys;
 
     /// <summary>Adds a record to the table of its owner. There must be room.</summary>
@@ -25,7 +30,9 @@ internal sealed class KeyStore(ContentHash content, StateLimits limits)
         }
     }
 
-    /// <summary>Removes some expired keys. Expiry, name and age alone decide which, so that every member removes the same.</summary>
+    /// <summary>
+    /// Removes some expired keys. Expiry, name and age alone decide which, so that every member removes the same.
+    /// </summary>
     public void Sweep(long timeMs)
     {
         var left = limits.KeysSweptPerCommand;
@@ -36,8 +43,7 @@ internal sealed class KeyStore(ContentHash content, StateLimits limits)
                 content.Remove(table.RemoveFirst());
                 Count--;
                 left--;
-            }
-            while (left > 0 && table.Count > 0 && table.NextExpiryMs <= timeMs);
+            } while (left > 0 && table.Count > 0 && table.NextExpiryMs <= timeMs);
 
             _due.Dequeue();
             if (table.Count > 0)
@@ -61,7 +67,9 @@ internal sealed class KeyStore(ContentHash content, StateLimits limits)
     private void Schedule(KeyTable table) => _due.Enqueue(table, new Due(table.NextExpiryMs, table.Owner));
 }
 
-/// <summary>When something of a name goes. Time and name alone decide about the order, so that it is the same on every member.</summary>
+/// <summary>
+/// When something of a name goes. Time and name alone decide about the order, so that it is the same on every member.
+/// </summary>
 internal readonly record struct Due(long TimeMs, string Name) : IComparable<Due>
 {
     public int CompareTo(Due other)

@@ -5,7 +5,9 @@ using Ordo.Machine;
 
 namespace Ordo.State;
 
-/// <summary>The keys of one sequence or topic: a set to find them, a queue to let them go. <see cref="KeyStore"/> changes it.</summary>
+/// <summary>
+/// The keys of one sequence or topic: a set to find them, a queue to let them go. <see cref="KeyStore"/> changes it.
+/// </summary>
 internal sealed class KeyTable
 {
     private readonly HashSet<KeyRecord> _byKey = new(KeyComparer.Instance);
@@ -47,7 +49,9 @@ internal sealed class KeyTable
     public bool TryFind(ReadOnlySpan<byte> key, long timeMs, out KeyRecord record) =>
         _lookup.TryGetValue(key, out record) && record.ExpiresMs > timeMs;
 
-    /// <summary>Adds a record that expires last, and gives its hash. It takes the place of an expired one of the same key.</summary>
+    /// <summary>
+    /// Adds a record that expires last, and gives its hash. It takes the place of an expired one of the same key.
+    /// </summary>
     public ulong Add(KeyRecord record)
     {
         _byKey.Remove(record);

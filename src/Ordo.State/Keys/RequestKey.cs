@@ -2,7 +2,9 @@ using System;
 
 namespace Ordo.State;
 
-/// <summary>What a key may be, and how long it is kept (PROMISES 14). A check says in one line what is wrong, or null.</summary>
+/// <summary>
+/// What a key may be, and how long it is kept (PROMISES 14). A check says in one line what is wrong, or null.
+/// </summary>
 public static class RequestKey
 {
     public const int MaxLength = 200;
@@ -39,4 +41,11 @@ public static class RequestKey
 /// <summary>What a key got, and the ordered time (unix milliseconds) from which on it is forgotten.</summary>
 /// <param name="Form">How its numbers are printed; null for ids.</param>
 /// <param name="IsVoid">Whether one of them is void by now.</param>
-public readonly record struct KeyInfo(long First, long Last, long Step, long ExpiresMs, PrintedForm? Form = null, bool IsVoid = false);
+public readonly record struct KeyInfo(
+    long First,
+    long Last,
+    long Step,
+    long ExpiresMs,
+    PrintedForm? Form = null,
+    bool IsVoid = false
+);

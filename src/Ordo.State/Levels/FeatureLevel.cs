@@ -4,7 +4,9 @@ using Ordo.Machine;
 
 namespace Ordo.State;
 
-/// <summary>Which commands members may order: the level is raised once all of them can read what it brings (PROMISES 22).</summary>
+/// <summary>
+/// Which commands members may order: the level is raised once all of them can read what it brings (PROMISES 22).
+/// </summary>
 public sealed class FeatureLevel : IStateFeature
 {
     /// <summary>What every cluster begins with: sequences and sessions.</summary>
@@ -33,14 +35,15 @@ public sealed class FeatureLevel : IStateFeature
     public int Now => _row?.Level ?? First;
 
     /// <summary>The level that a command needs.</summary>
-    internal static int Of(CommandKind kind) => kind switch
-    {
-        CommandKind.Release => Restores,
-        < CommandKind.Publish => First,
-        < CommandKind.SetAccess => Topics,
-        < CommandKind.CreateRegister => Members,
-        _ => Registers,
-    };
+    internal static int Of(CommandKind kind) =>
+        kind switch
+        {
+            CommandKind.Release => Restores,
+            < CommandKind.Publish => First,
+            < CommandKind.SetAccess => Topics,
+            < CommandKind.CreateRegister => Members,
+            _ => Registers,
+        };
 
     CommandResult IStateFeature.Execute(in CommandView command, Moment now)
     {
@@ -49,9 +52,7 @@ public sealed class FeatureLevel : IStateFeature
         return CommandResult.Of(CommandStatus.Ok);
     }
 
-    void IStateFeature.Sweep(long timeMs)
-    {
-    }
+    void IStateFeature.Sweep(long timeMs) { }
 
     bool IStateFeature.TryFindAnswer(Command command, ulong digest, long timeMs, out CommandResult result)
     {
@@ -118,12 +119,18 @@ public sealed class FeatureLevel : IStateFeature
     }
 }
 
-/// <summary>Raises the feature level. A member orders it before the first command that needs it, once all members know the level.</summary>
+/// <summary>
+/// Raises the feature level. A member orders it before the first command that needs it, once all members know the
+/// level.
+/// </summary>
 public sealed record RaiseLevelCommand(int To) : Command
 {
     internal override CommandKind Kind => CommandKind.RaiseLevel;
 
-    public override string? Check() => To is > FeatureLevel.First and <= FeatureLevel.Known ? null : $"A feature level must be 2 to {FeatureLevel.Known}.";
+    public override string? Check() =>
+        To is > FeatureLevel.First and <= FeatureLevel.Known
+            ? null
+            : $"A feature level must be 2 to {FeatureLevel.Known}.";
 
     internal override void WriteFields(ByteWriter writer) => writer.Byte((byte)To);
 }

@@ -3,7 +3,9 @@ using Ordo.Machine;
 
 namespace Ordo.State;
 
-/// <summary>Who takes part, as it was last ordered: bytes that say something to the members, and nothing here.</summary>
+/// <summary>
+/// Who takes part, as it was last ordered: bytes that say something to the members, and nothing here.
+/// </summary>
 internal readonly record struct MembersRow(ReadOnlyMemory<byte> Bytes) : IRecord
 {
     public void WriteTo(ByteWriter writer)

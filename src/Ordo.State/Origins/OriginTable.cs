@@ -3,7 +3,9 @@ using Ordo.Machine;
 
 namespace Ordo.State;
 
-/// <summary>Which command of which member was applied last, so that each takes effect once, in its member's order (PROMISES 12).</summary>
+/// <summary>
+/// Which command of which member was applied last, so that each takes effect once, in its member's order (PROMISES 12).
+/// </summary>
 internal sealed class OriginTable(ContentHash content)
 {
     private readonly OriginRow[] _rows = new OriginRow[MemberId.Max + 1];

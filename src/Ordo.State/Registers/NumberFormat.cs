@@ -46,12 +46,16 @@ public sealed class NumberFormat
 
     public string Text { get; }
 
-    /// <summary>What is wrong with a format, in one line; null when each number of each period gets a text of its own.</summary>
+    /// <summary>
+    /// What is wrong with a format, in one line; null when each number of each period gets a text of its own.
+    /// </summary>
     public static string? Check(string? format, PeriodRule rule) => Read(format, rule).Wrong;
 
     /// <summary>Reads a format that was checked.</summary>
     public static NumberFormat Of(string format, PeriodRule rule) =>
-        Read(format, rule) is { Format: { } read } ? read : throw new ArgumentException($"'{format}' is no format.", nameof(format));
+        Read(format, rule) is { Format: { } read }
+            ? read
+            : throw new ArgumentException($"'{format}' is no format.", nameof(format));
 
     /// <summary>How numbers are printed that documents of one date get.</summary>
     public PrintedForm FormOf(DateOnly date)
@@ -67,17 +71,24 @@ public sealed class NumberFormat
         (date, id) = (default, 0);
         var (before, after) = (LengthOf(_before), LengthOf(_after));
         var digits = text.Length - before - after;
-        if (digits < 1 || !long.TryParse(text.AsSpan(before, digits), NumberStyles.None, CultureInfo.InvariantCulture, out id)
-            || digits != Math.Max(_digits, id.ToString(CultureInfo.InvariantCulture).Length))
+        if (
+            digits < 1
+            || !long.TryParse(text.AsSpan(before, digits), NumberStyles.None, CultureInfo.InvariantCulture, out id)
+            || digits != Math.Max(_digits, id.ToString(CultureInfo.InvariantCulture).Length)
+        )
         {
             return false;
         }
 
         var values = new int[(int)Field.Id];
-        return TryRead(text.AsSpan(0, before), _before, values) && TryRead(text.AsSpan(text.Length - after), _after, values) && TryDate(values, out date);
+        return TryRead(text.AsSpan(0, before), _before, values)
+            && TryRead(text.AsSpan(text.Length - after), _after, values)
+            && TryDate(values, out date);
     }
 
-    /// <summary>Whether a number of this format in one period could look like one of the other format in another period.</summary>
+    /// <summary>
+    /// Whether a number of this format in one period could look like one of the other format in another period.
+    /// </summary>
     public bool MayLookLike(NumberFormat other)
     {
         for (var digits = _digits; digits <= MaxDigits + 1; digits++)
@@ -97,9 +108,17 @@ public sealed class NumberFormat
 
     private static (NumberFormat? Format, string? Wrong) Read(string? text, PeriodRule rule)
     {
-        if (text is not { Length: > 0 and <= MaxLength } || text.Trim() != text || text.Any(char.IsControl) || !IsSound(text))
+        if (
+            text is not { Length: > 0 and <= MaxLength }
+            || text.Trim() != text
+            || text.Any(char.IsControl)
+            || !IsSound(text)
+        )
         {
-            return (null, $"A format must be 1 to {MaxLength} characters without spaces at its ends, such as INV-{{yyyy}}-{{id:00000}}.");
+            return (
+                null,
+                $"A format must be 1 to {MaxLength} characters without spaces at its ends, such as INV-{{yyyy}}-{{id:00000}}."
+            );
         }
 
         var format = new NumberFormat(text, rule);
@@ -123,7 +142,7 @@ public sealed class NumberFormat
     private string? Take(string text)
     {
         var parts = _before;
-        for (var at = 0; at < text.Length;)
+        for (var at = 0; at < text.Length; )
         {
             var next = text.AsSpan(at).IndexOfAny('{', '}') is >= 0 and var found ? at + found : text.Length;
             if (next > at)
@@ -143,7 +162,14 @@ public sealed class NumberFormat
             }
 
             var name = text[(next + 1)..end];
-            if (name == "id" || (name.StartsWith("id:", StringComparison.Ordinal) && name.Length is > 3 and <= 3 + MaxDigits && name.AsSpan(3).Trim('0').IsEmpty))
+            if (
+                name == "id"
+                || (
+                    name.StartsWith("id:", StringComparison.Ordinal)
+                    && name.Length is > 3 and <= 3 + MaxDigits
+                    && name.AsSpan(3).Trim('0').IsEmpty
+                )
+            )
             {
                 if (_digits > 0)
                 {
@@ -175,12 +201,15 @@ public sealed class NumberFormat
             return "{MM} and {dd} cannot stand beside a year that does not begin on 01-01: together they would be no date.";
         }
 
-        var lacks = _rule.Kind == PeriodKind.None ? null
+        var lacks =
+            _rule.Kind == PeriodKind.None ? null
             : !(Has(Field.Year) || Has(Field.ShortYear) || Has(Field.EndYear) || Has(Field.ShortEndYear)) ? "{yyyy}"
             : _rule.Kind >= PeriodKind.Month && !Has(Field.Month) ? "{MM}"
             : _rule.Kind == PeriodKind.Day && !Has(Field.Day) ? "{dd}"
             : null;
-        return lacks is null ? null : $"Numbers that start again each {_rule.KindText} need {lacks} in their format: otherwise two would have the same text.";
+        return lacks is null
+            ? null
+            : $"Numbers that start again each {_rule.KindText} need {lacks} in their format: otherwise two would have the same text.";
     }
 
     private bool Has(Field field) => _before.Concat(_after).Any(part => part.Field == field);
@@ -188,12 +217,19 @@ public sealed class NumberFormat
     private int LengthOf(List<Part> parts) => parts.Sum(static part => part.Text.Length);
 
     private string Print(List<Part> parts, DateOnly date, DateOnly begin) =>
-        string.Concat(parts.Select(part => part.Field == Field.Literal ? part.Text : ValueOf(part.Field, date, begin).ToString($"D{part.Text.Length}", CultureInfo.InvariantCulture)));
+        string.Concat(
+            parts.Select(part =>
+                part.Field == Field.Literal
+                    ? part.Text
+                    : ValueOf(part.Field, date, begin).ToString($"D{part.Text.Length}", CultureInfo.InvariantCulture)
+            )
+        );
 
     /// <summary>The year is that of the period, which may have begun in the year before the date's.</summary>
     private int ValueOf(Field field, DateOnly date, DateOnly begin)
     {
-        var (year, endYear) = _rule.Kind == PeriodKind.Year ? (begin.Year, begin.AddYears(1).AddDays(-1).Year) : (date.Year, date.Year);
+        var (year, endYear) =
+            _rule.Kind == PeriodKind.Year ? (begin.Year, begin.AddYears(1).AddDays(-1).Year) : (date.Year, date.Year);
         return field switch
         {
             Field.Year => year,
@@ -211,7 +247,11 @@ public sealed class NumberFormat
         {
             var piece = text[..part.Text.Length];
             text = text[part.Text.Length..];
-            if (part.Field == Field.Literal ? !piece.SequenceEqual(part.Text) : !int.TryParse(piece, NumberStyles.None, CultureInfo.InvariantCulture, out values[(int)part.Field]))
+            if (
+                part.Field == Field.Literal
+                    ? !piece.SequenceEqual(part.Text)
+                    : !int.TryParse(piece, NumberStyles.None, CultureInfo.InvariantCulture, out values[(int)part.Field])
+            )
             {
                 return false;
             }
@@ -224,16 +264,24 @@ public sealed class NumberFormat
     {
         const int century = 2000;
         var isLater = _rule.Kind == PeriodKind.Year && _rule.YearBegins != 101 ? 1 : 0; // How far the year of its end is from that of its begin.
-        var year = Has(Field.Year) ? values[(int)Field.Year]
+        var year =
+            Has(Field.Year) ? values[(int)Field.Year]
             : Has(Field.ShortYear) ? century + values[(int)Field.ShortYear]
             : Has(Field.EndYear) ? values[(int)Field.EndYear] - isLater
             : Has(Field.ShortEndYear) ? century + ((values[(int)Field.ShortEndYear] + 100 - isLater) % 100)
             : PeriodRule.FirstDate.Year;
-        var (month, day) = isLater > 0 ? (_rule.YearBegins / 100, _rule.YearBegins % 100) : (Has(Field.Month) ? values[(int)Field.Month] : 1, Has(Field.Day) ? values[(int)Field.Day] : 1);
-        return PeriodRule.TryReadDate($"{year:D4}-{month:D2}-{day:D2}", out date) && date.Year >= PeriodRule.FirstDate.Year - 1 && date <= PeriodRule.LastDate;
+        var (month, day) =
+            isLater > 0
+                ? (_rule.YearBegins / 100, _rule.YearBegins % 100)
+                : (Has(Field.Month) ? values[(int)Field.Month] : 1, Has(Field.Day) ? values[(int)Field.Day] : 1);
+        return PeriodRule.TryReadDate($"{year:D4}-{month:D2}-{day:D2}", out date)
+            && date.Year >= PeriodRule.FirstDate.Year - 1
+            && date <= PeriodRule.LastDate;
     }
 
-    /// <summary>The characters of a text whose id has so many digits: each a literal, or a digit of some field.</summary>
+    /// <summary>
+    /// The characters of a text whose id has so many digits: each a literal, or a digit of some field.
+    /// </summary>
     private List<(Field Field, int At)> Cells(int digits)
     {
         var cells = new List<(Field, int)>();
@@ -271,7 +319,11 @@ public sealed class NumberFormat
 
         // Fields that stand in the same place say the same in both, and the periods would be one.
         var sameYear = same.Overlaps([Field.Year, Field.ShortYear, Field.EndYear, Field.ShortEndYear]);
-        return !(sameYear && (_rule.Kind < PeriodKind.Month || same.Contains(Field.Month)) && (_rule.Kind < PeriodKind.Day || same.Contains(Field.Day)));
+        return !(
+            sameYear
+            && (_rule.Kind < PeriodKind.Month || same.Contains(Field.Month))
+            && (_rule.Kind < PeriodKind.Day || same.Contains(Field.Day))
+        );
     }
 
     private readonly record struct Part(Field Field, string Text);

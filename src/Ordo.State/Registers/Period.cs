@@ -23,8 +23,11 @@ internal sealed class Period(PeriodRow row)
     /// <summary>What the hashes of its numbers begin with, so that a number counts for this period only.</summary>
     public ulong Seed { get; } = Hash64.Of(BitConverter.GetBytes(row.Begin.DayNumber), KeyTable.SeedOf(row.Name));
 
-    /// <summary>How numbers of a date are printed. As a rule it is the date of the number before, and nothing is made anew.</summary>
-    public PrintedForm FormOf(DateOnly date, NumberFormat format) => _form?.Date == date ? _form : _form = format.FormOf(date);
+    /// <summary>
+    /// How numbers of a date are printed. As a rule it is the date of the number before, and nothing is made anew.
+    /// </summary>
+    public PrintedForm FormOf(DateOnly date, NumberFormat format) =>
+        _form?.Date == date ? _form : _form = format.FormOf(date);
 
     /// <summary>Finds a number that was given and is not archived.</summary>
     public bool TryFind(long id, out NumberRow number)

@@ -5,7 +5,9 @@ using Ordo.Machine;
 
 namespace Ordo.State;
 
-/// <summary>How the numbers of one date are printed: what stands before and behind the id, and how many digits it has at least.</summary>
+/// <summary>
+/// How the numbers of one date are printed: what stands before and behind the id, and how many digits it has at least.
+/// </summary>
 public sealed record PrintedForm(DateOnly Date, string Before, int Digits, string After)
 {
     private const string Zeros = "000000000000000000";
@@ -21,7 +23,8 @@ public sealed record PrintedForm(DateOnly Date, string Before, int Digits, strin
     }
 
     /// <summary>Several numbers, with a line each: no format has an end of line.</summary>
-    public string LinesOf(long first, long last) => first == last ? TextOf(first) : string.Join('\n', TextsOf(first, last));
+    public string LinesOf(long first, long last) =>
+        first == last ? TextOf(first) : string.Join('\n', TextsOf(first, last));
 
     public IEnumerable<string> TextsOf(long first, long last)
     {
@@ -40,5 +43,10 @@ public sealed record PrintedForm(DateOnly Date, string Before, int Digits, strin
     }
 
     internal static PrintedForm Read(ref ByteReader reader) =>
-        new(DateOnly.FromDayNumber(reader.Count(DateOnly.MaxValue.DayNumber)), reader.Text(), reader.Byte(), reader.Text());
+        new(
+            DateOnly.FromDayNumber(reader.Count(DateOnly.MaxValue.DayNumber)),
+            reader.Text(),
+            reader.Byte(),
+            reader.Text()
+        );
 }

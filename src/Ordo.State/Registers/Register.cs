@@ -6,7 +6,9 @@ using Ordo.Machine;
 
 namespace Ordo.State;
 
-/// <summary>The register of one sequence: its periods, how their numbers are printed, and which document got which.</summary>
+/// <summary>
+/// The register of one sequence: its periods, how their numbers are printed, and which document got which.
+/// </summary>
 internal sealed class Register(ContentHash content, RegisterRow row, long start)
 {
     private readonly ByteWriter _scratch = new();
@@ -20,7 +22,9 @@ internal sealed class Register(ContentHash content, RegisterRow row, long start)
     public IList<Period> Periods => _periods.Values;
 
     /// <summary>The newest period in which a number was given, or the newest one; null without any.</summary>
-    public Period? Newest => _periods.Values.LastOrDefault(static period => period.Row.Last >= period.Row.Start) ?? _periods.Values.LastOrDefault();
+    public Period? Newest =>
+        _periods.Values.LastOrDefault(static period => period.Row.Last >= period.Row.Start)
+        ?? _periods.Values.LastOrDefault();
 
     /// <summary>The formats, each from its period on.</summary>
     public IReadOnlyList<FormatRow> Formats => _formats;
@@ -65,11 +69,18 @@ internal sealed class Register(ContentHash content, RegisterRow row, long start)
     /// <summary>The id given last in a period; one below its start when none was.</summary>
     public long LastOf(Period? period) => period?.Row.Last ?? start - 1;
 
-    /// <summary>The first period behind all that have a number which is not void: a changed format counts from there.</summary>
+    /// <summary>
+    /// The first period behind all that have a number which is not void: a changed format counts from there.
+    /// </summary>
     public DateOnly NextFree =>
-        _periods.Values.LastOrDefault(static period => period.Row.Last >= period.Row.Start + period.Voids.Count) is { } last ? Row.Rule.After(last.Row.Begin) : default;
+        _periods.Values.LastOrDefault(static period => period.Row.Last >= period.Row.Start + period.Voids.Count)
+            is { } last
+            ? Row.Rule.After(last.Row.Begin)
+            : default;
 
-    /// <summary>Has numbers printed in another way from a period on; formats that would have come later are forgotten.</summary>
+    /// <summary>
+    /// Has numbers printed in another way from a period on; formats that would have come later are forgotten.
+    /// </summary>
     public void SetFormat(FormatRow next)
     {
         while (_formats.Count > 0 && _formats[^1].From >= next.From)
@@ -100,7 +111,14 @@ internal sealed class Register(ContentHash content, RegisterRow row, long start)
             Add(period, _scratch.Written);
         }
 
-        content.Replace(ref period.Row, period.Row with { Last = period.Row.Last + count, LastDate = date > period.Row.LastDate ? date : period.Row.LastDate });
+        content.Replace(
+            ref period.Row,
+            period.Row with
+            {
+                Last = period.Row.Last + count,
+                LastDate = date > period.Row.LastDate ? date : period.Row.LastDate,
+            }
+        );
     }
 
     /// <summary>A period without numbers goes on above one, as if all up to there were archived.</summary>
@@ -125,7 +143,9 @@ internal sealed class Register(ContentHash content, RegisterRow row, long start)
         content.Add(mark);
     }
 
-    /// <summary>A void number is nobody's predecessor: a date that was mistyped holds up none that comes later.</summary>
+    /// <summary>
+    /// A void number is nobody's predecessor: a date that was mistyped holds up none that comes later.
+    /// </summary>
     public void SetLastDate(Period period)
     {
         var last = period.Row.Last;
@@ -144,13 +164,18 @@ internal sealed class Register(ContentHash content, RegisterRow row, long start)
         }
     }
 
-    public void SetClosed(Period period, long closedMs) => content.Replace(ref period.Row, period.Row with { ClosedMs = closedMs });
+    public void SetClosed(Period period, long closedMs) =>
+        content.Replace(ref period.Row, period.Row with { ClosedMs = closedMs });
 
-    /// <summary>Removes the first numbers of a period, those given up to a position, and gives how many that were.</summary>
+    /// <summary>
+    /// Removes the first numbers of a period, those given up to a position, and gives how many that were.
+    /// </summary>
     public int Archive(Period period, ulong upTo)
     {
         var keptFrom = period.Row.KeptFrom;
-        while (keptFrom <= period.Row.Last && NumberRow.Read(period.Numbers[period.Numbers.First].Span).Position <= upTo)
+        while (
+            keptFrom <= period.Row.Last && NumberRow.Read(period.Numbers[period.Numbers.First].Span).Position <= upTo
+        )
         {
             content.Remove(ContentHash.Of(period.Numbers[period.Numbers.First].Span, period.Seed));
             period.Numbers.RemoveFirst();
@@ -197,17 +222,26 @@ internal sealed class Register(ContentHash content, RegisterRow row, long start)
         return false;
     }
 
-    /// <summary>Finds what somebody calls a number: as it is printed, or its id alone where only one period has given it.</summary>
+    /// <summary>
+    /// Finds what somebody calls a number: as it is printed, or its id alone where only one period has given it.
+    /// </summary>
     public CommandStatus Find(string number, out Period? period, out long id)
     {
         period = null;
-        if (TryRead(number, out var date, out id) && Find(Row.Rule.BeginOf(date)) is { } named && (!named.TryFind(id, out var row) || FormOf(row.Date).TextOf(id) == number))
+        if (
+            TryRead(number, out var date, out id)
+            && Find(Row.Rule.BeginOf(date)) is { } named
+            && (!named.TryFind(id, out var row) || FormOf(row.Date).TextOf(id) == number)
+        )
         {
             period = named;
         }
         else if (long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var sought))
         {
-            var given = _periods.Values.Where(each => sought >= each.Row.Start && sought <= each.Row.Last).Take(2).ToList();
+            var given = _periods
+                .Values.Where(each => sought >= each.Row.Start && sought <= each.Row.Last)
+                .Take(2)
+                .ToList();
             if (given.Count > 1)
             {
                 return CommandStatus.NumberAmbiguous;

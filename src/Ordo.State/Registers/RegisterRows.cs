@@ -19,7 +19,11 @@ internal readonly record struct RegisterRow(string Name, PeriodRule Rule, bool I
 
     public static RegisterRow Read(ref ByteReader reader)
     {
-        var row = new RegisterRow(reader.Text(), new PeriodRule((PeriodKind)reader.Byte(), reader.Count(int.MaxValue)), reader.Bool());
+        var row = new RegisterRow(
+            reader.Text(),
+            new PeriodRule((PeriodKind)reader.Byte(), reader.Count(int.MaxValue)),
+            reader.Bool()
+        );
         if (row.Rule.Check() is not null)
         {
             reader.Fail();
@@ -42,7 +46,8 @@ internal readonly record struct FormatRow(string Name, DateOnly From, string For
 
     public static FormatRow Read(ref ByteReader reader) => new(reader.Text(), ReadDay(ref reader), reader.Text());
 
-    internal static DateOnly ReadDay(ref ByteReader reader) => DateOnly.FromDayNumber(reader.Count(DateOnly.MaxValue.DayNumber));
+    internal static DateOnly ReadDay(ref ByteReader reader) =>
+        DateOnly.FromDayNumber(reader.Count(DateOnly.MaxValue.DayNumber));
 }
 
 /// <summary>One period: where its numbers stand.</summary>
@@ -51,7 +56,15 @@ internal readonly record struct FormatRow(string Name, DateOnly From, string For
 /// <param name="Last">The number given last; one below the start when none was.</param>
 /// <param name="LastDate">What that one's document is dated.</param>
 /// <param name="ClosedMs">The clock of the member that closed it, in unix milliseconds; 0 while it is open.</param>
-internal readonly record struct PeriodRow(string Name, DateOnly Begin, long Start, long KeptFrom, long Last, DateOnly LastDate, long ClosedMs) : IRecord
+internal readonly record struct PeriodRow(
+    string Name,
+    DateOnly Begin,
+    long Start,
+    long KeptFrom,
+    long Last,
+    DateOnly LastDate,
+    long ClosedMs
+) : IRecord
 {
     public void WriteTo(ByteWriter writer)
     {
@@ -72,7 +85,13 @@ internal readonly record struct PeriodRow(string Name, DateOnly Begin, long Star
         var begin = ReadDay(ref reader);
         var (start, keptFrom, last) = ((long)reader.UInt64(), (long)reader.UInt64(), (long)reader.UInt64());
         var row = new PeriodRow(name, begin, start, keptFrom, last, ReadDay(ref reader), (long)reader.UInt64());
-        if (start < 0 || last < start - 1 || keptFrom < start || keptFrom - 1 > last || row.ClosedMs is < 0 or > CommandCodec.MaxTimeMs)
+        if (
+            start < 0
+            || last < start - 1
+            || keptFrom < start
+            || keptFrom - 1 > last
+            || row.ClosedMs is < 0 or > CommandCodec.MaxTimeMs
+        )
         {
             reader.Fail();
         }
@@ -94,8 +113,17 @@ internal readonly record struct PeriodRow(string Name, DateOnly Begin, long Star
 }
 
 /// <summary>A number that never became a document.</summary>
-/// <param name="Position">When it was voided in the order: an archive that was written before must not remove it.</param>
-internal readonly record struct VoidRow(string Name, DateOnly Begin, long Id, ulong Position, long TimeMs, string Reason) : IRecord
+/// <param name="Position">
+/// When it was voided in the order: an archive that was written before must not remove it.
+/// </param>
+internal readonly record struct VoidRow(
+    string Name,
+    DateOnly Begin,
+    long Id,
+    ulong Position,
+    long TimeMs,
+    string Reason
+) : IRecord
 {
     public void WriteTo(ByteWriter writer)
     {
@@ -109,7 +137,14 @@ internal readonly record struct VoidRow(string Name, DateOnly Begin, long Id, ul
     }
 
     public static VoidRow Read(ref ByteReader reader) =>
-        new(reader.Text(), FormatRow.ReadDay(ref reader), (long)reader.Var(), reader.Var(), (long)reader.Var(), reader.Text());
+        new(
+            reader.Text(),
+            FormatRow.ReadDay(ref reader),
+            (long)reader.Var(),
+            reader.Var(),
+            (long)reader.Var(),
+            reader.Text()
+        );
 }
 
 /// <summary>What a number was given for, kept as the very bytes that are hashed and stand in the image.</summary>
@@ -121,10 +156,14 @@ internal readonly ref struct NumberRow
     /// <summary>What its document is dated.</summary>
     public DateOnly Date { get; private init; }
 
-    /// <summary>The clock of the member that took the request, in unix milliseconds: for people. 0 when it is forgotten.</summary>
+    /// <summary>
+    /// The clock of the member that took the request, in unix milliseconds: for people. 0 when it is forgotten.
+    /// </summary>
     public long TimeMs { get; private init; }
 
-    /// <summary>Whether it was given between a backup and its restore: the date only says how it is printed then.</summary>
+    /// <summary>
+    /// Whether it was given between a backup and its restore: the date only says how it is printed then.
+    /// </summary>
     public bool IsForgotten => TimeMs == 0;
 
     /// <summary>Empty when there was none.</summary>
@@ -149,7 +188,15 @@ internal readonly ref struct NumberRow
     public static bool TryRead(ReadOnlySpan<byte> record, out NumberRow row)
     {
         var reader = new ByteReader(record[1..]);
-        row = new NumberRow { Position = reader.Var(), Date = FormatRow.ReadDay(ref reader), TimeMs = (long)reader.Var(), Key = reader.Raw(reader.Remaining) };
-        return !reader.Failed && row.TimeMs is >= 0 and <= CommandCodec.MaxTimeMs && (row.Key.IsEmpty || RequestKey.IsValid(row.Key));
+        row = new NumberRow
+        {
+            Position = reader.Var(),
+            Date = FormatRow.ReadDay(ref reader),
+            TimeMs = (long)reader.Var(),
+            Key = reader.Raw(reader.Remaining),
+        };
+        return !reader.Failed
+            && row.TimeMs is >= 0 and <= CommandCodec.MaxTimeMs
+            && (row.Key.IsEmpty || RequestKey.IsValid(row.Key));
     }
 }

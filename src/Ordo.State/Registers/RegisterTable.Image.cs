@@ -40,8 +40,12 @@ public sealed partial class RegisterTable
     bool IStateFeature.TryFindAnswer(Command command, ulong digest, long timeMs, out CommandResult result)
     {
         result = default;
-        if (command is not IssueCommand { Key: { } key } issue || !_sequences.TryFindKey(issue.Name, key, timeMs, out var sequence, out var record)
-            || sequence.Register is not { } register || record.Read().Request.Count != issue.Count)
+        if (
+            command is not IssueCommand { Key: { } key } issue
+            || !_sequences.TryFindKey(issue.Name, key, timeMs, out var sequence, out var record)
+            || sequence.Register is not { } register
+            || record.Read().Request.Count != issue.Count
+        )
         {
             return false;
         }
@@ -59,14 +63,18 @@ public sealed partial class RegisterTable
 
     private bool TryLoad(in RegisterRow row)
     {
-        var fits = _sequences.Find(row.Name) is { Register: null } sequence && (_lastRegister is null || string.CompareOrdinal(_lastRegister.Row.Name, row.Name) < 0);
+        var fits =
+            _sequences.Find(row.Name) is { Register: null } sequence
+            && (_lastRegister is null || string.CompareOrdinal(_lastRegister.Row.Name, row.Name) < 0);
         _lastRegister = fits ? Add(_sequences.Find(row.Name)!, row) : null;
         return fits;
     }
 
     private bool TryLoad(in FormatRow row)
     {
-        var fits = _sequences.Find(row.Name)?.Register is { } register && NumberFormat.Check(row.Format, register.Row.Rule) is null
+        var fits =
+            _sequences.Find(row.Name)?.Register is { } register
+            && NumberFormat.Check(row.Format, register.Row.Rule) is null
             && (register.Formats.Count == 0 || register.Formats[^1].From < row.From);
         if (fits)
         {
@@ -79,7 +87,10 @@ public sealed partial class RegisterTable
     private bool TryLoad(in PeriodRow row)
     {
         var register = _sequences.Find(row.Name)?.Register;
-        var fits = register is { Formats.Count: > 0 } && register.Row.Rule.BeginOf(row.Begin) == row.Begin && register.Find(row.Begin) is null;
+        var fits =
+            register is { Formats.Count: > 0 }
+            && register.Row.Rule.BeginOf(row.Begin) == row.Begin
+            && register.Find(row.Begin) is null;
         (_lastRegister, _lastPeriod) = fits ? (register, register!.Add(row)) : default;
         return fits;
     }
@@ -87,7 +98,10 @@ public sealed partial class RegisterTable
     /// <summary>Takes a number of the period loaded last.</summary>
     private bool TryLoadNumber(ReadOnlySpan<byte> record)
     {
-        var fits = _lastPeriod is { } period && period.Numbers.Count <= period.Row.Last - period.Row.KeptFrom && Count < _limits.MaxNumbers;
+        var fits =
+            _lastPeriod is { } period
+            && period.Numbers.Count <= period.Row.Last - period.Row.KeptFrom
+            && Count < _limits.MaxNumbers;
         if (fits)
         {
             _lastRegister!.Add(_lastPeriod!, record);
@@ -100,7 +114,8 @@ public sealed partial class RegisterTable
     private bool TryLoad(in VoidRow row)
     {
         var register = _sequences.Find(row.Name)?.Register;
-        var fits = register?.Find(row.Begin) is { } period && period.TryFind(row.Id, out _) && period.PlaceOfVoid(row.Id) < 0;
+        var fits =
+            register?.Find(row.Begin) is { } period && period.TryFind(row.Id, out _) && period.PlaceOfVoid(row.Id) < 0;
         if (fits)
         {
             register!.Add(register.Find(row.Begin)!, row);
@@ -122,8 +137,16 @@ public sealed partial class RegisterTable
             registers.Sort(static (x, y) => string.CompareOrdinal(x.Row.Name, y.Row.Name));
             _registers = [.. registers.Select(static register => register.Row)];
             _formats = [.. registers.SelectMany(static register => register.Formats)];
-            _periods = [.. registers.SelectMany(static register => register.Periods).Select(static period => (period.Row, period.Seed, period.Numbers.Capture()))];
-            _voids = [.. registers.SelectMany(static register => register.Periods).SelectMany(static period => period.Voids)];
+            _periods =
+            [
+                .. registers
+                    .SelectMany(static register => register.Periods)
+                    .Select(static period => (period.Row, period.Seed, period.Numbers.Capture())),
+            ];
+            _voids =
+            [
+                .. registers.SelectMany(static register => register.Periods).SelectMany(static period => period.Voids),
+            ];
         }
 
         public RecordKind Kind => RecordKind.Register;

@@ -4,7 +4,9 @@ using System.Linq;
 
 namespace Ordo.State;
 
-/// <summary>The registers of all sequences that have one: numbers as people print them, and what became of each.</summary>
+/// <summary>
+/// The registers of all sequences that have one: numbers as people print them, and what became of each.
+/// </summary>
 public sealed partial class RegisterTable : IStateFeature
 {
     private static readonly Dictionary<string, long> Nowhere = [];
@@ -22,9 +24,7 @@ public sealed partial class RegisterTable : IStateFeature
     /// <summary>How many numbers all registers hold that are not archived.</summary>
     public int Count { get; private set; }
 
-    void IStateFeature.Sweep(long timeMs)
-    {
-    }
+    void IStateFeature.Sweep(long timeMs) { }
 
     CommandResult IStateFeature.Execute(in CommandView command, Moment now)
     {
@@ -57,7 +57,9 @@ public sealed partial class RegisterTable : IStateFeature
             };
     }
 
-    /// <summary>Gives the next numbers of the date's period, or what the key got before. A refused request changes nothing.</summary>
+    /// <summary>
+    /// Gives the next numbers of the date's period, or what the key got before. A refused request changes nothing.
+    /// </summary>
     private CommandResult Issue(in IssueRequest request, long clockMs, Moment now)
     {
         var sequence = _sequences.Find(request.Name);
@@ -84,11 +86,14 @@ public sealed partial class RegisterTable : IStateFeature
         }
 
         period ??= register.Begin(begin);
-        var date = register.Row.IsChronological && period.Row.LastDate > request.Date ? period.Row.LastDate : request.Date;
+        var date =
+            register.Row.IsChronological && period.Row.LastDate > request.Date ? period.Row.LastDate : request.Date;
         var first = period.Row.Last + 1;
         register.Give(period, request.Count, date, now.Position, clockMs, request.Key);
         Count += request.Count;
-        var expiresMs = request.Key.IsEmpty ? 0 : _sequences.Keep(sequence, request.Key, new KeyedRequest(request.Count, date), first, now.TimeMs);
+        var expiresMs = request.Key.IsEmpty
+            ? 0
+            : _sequences.Keep(sequence, request.Key, new KeyedRequest(request.Count, date), first, now.TimeMs);
         return Given(first, request.Count, expiresMs, period.FormOf(date, register.FormatOf(begin)));
     }
 
@@ -105,12 +110,32 @@ public sealed partial class RegisterTable : IStateFeature
         if (_sequences.Find(create.Name) is { } sequence)
         {
             var row = sequence.Row;
-            var same = sequence.Register is { } register && register.Row.Rule == rule && register.Row.IsChronological == create.IsChronological && row.Start == create.Start
-                && register.Formats.Any(format => format.Format == create.Format) && (create.Starts ?? Nowhere).All(start => rule.TryRead(start.Key, out var begin) && register.Find(begin)?.Row.Start == start.Value) && (create.KeyRetentionMs ?? row.KeyRetentionMs) == row.KeyRetentionMs;
-            return SequenceTable.Shown(same ? CommandStatus.Ok : CommandStatus.Differs, sequence.View) with { Existed = true };
+            var same =
+                sequence.Register is { } register
+                && register.Row.Rule == rule
+                && register.Row.IsChronological == create.IsChronological
+                && row.Start == create.Start
+                && register.Formats.Any(format => format.Format == create.Format)
+                && (create.Starts ?? Nowhere).All(start =>
+                    rule.TryRead(start.Key, out var begin) && register.Find(begin)?.Row.Start == start.Value
+                )
+                && (create.KeyRetentionMs ?? row.KeyRetentionMs) == row.KeyRetentionMs;
+            return SequenceTable.Shown(same ? CommandStatus.Ok : CommandStatus.Differs, sequence.View) with
+            {
+                Existed = true,
+            };
         }
 
-        if (_sequences.TryCreate(create.Name, create.Start, step: 1, create.KeyRetentionMs ?? RequestKey.DefaultRetentionMs, out var removed) is not { } added)
+        if (
+            _sequences.TryCreate(
+                create.Name,
+                create.Start,
+                step: 1,
+                create.KeyRetentionMs ?? RequestKey.DefaultRetentionMs,
+                out var removed
+            )
+            is not { } added
+        )
         {
             return CommandResult.Of(CommandStatus.SequencesFull);
         }
@@ -123,7 +148,10 @@ public sealed partial class RegisterTable : IStateFeature
             begun.Begin(begin, start);
         }
 
-        return SequenceTable.Shown(CommandStatus.Ok, added.View) with { First = removed };
+        return SequenceTable.Shown(CommandStatus.Ok, added.View) with
+        {
+            First = removed,
+        };
     }
 
     private static CommandResult SetFormat(Register register, string format)
@@ -188,7 +216,10 @@ public sealed partial class RegisterTable : IStateFeature
     private static bool IsOf(KeyRecord key, Register register, Period period, long id)
     {
         var (request, first, _) = key.Read();
-        return !request.IsVoid && id >= first && id < first + request.Count && register.Row.Rule.BeginOf(request.Date) == period.Row.Begin;
+        return !request.IsVoid
+            && id >= first
+            && id < first + request.Count
+            && register.Row.Rule.BeginOf(request.Date) == period.Row.Begin;
     }
 
     private static CommandResult Close(Register register, ClosePeriodCommand close, long clockMs)
@@ -207,8 +238,8 @@ public sealed partial class RegisterTable : IStateFeature
         return CommandResult.Of(CommandStatus.Ok);
     }
 
-    /// <summary>Removes the numbers that were archived, and gives how many; none when one was voided after the archive was
-    /// written.</summary>
+    /// <summary>Removes the numbers that were archived, and gives how many; none when one was voided after the archive
+    /// was written.</summary>
     /// <remarks>All at once, so that nobody has half of an archive: a full register takes some 50 ms.</remarks>
     private CommandResult Archive(Register register, ArchiveCommand archive)
     {
@@ -218,8 +249,19 @@ public sealed partial class RegisterTable : IStateFeature
             return CommandResult.Of(CommandStatus.NoPeriod);
         }
 
-        var periods = archive.Period.Length == 0 ? register.Periods : register.Find(begin) is { } one ? [one] : [];
-        if (periods.Any(period => period.Voids.Exists(mark => mark.Position > archive.Position && period.TryFind(mark.Id, out var number) && number.Position <= archive.Position)))
+        var periods =
+            archive.Period.Length == 0 ? register.Periods
+            : register.Find(begin) is { } one ? [one]
+            : [];
+        if (
+            periods.Any(period =>
+                period.Voids.Exists(mark =>
+                    mark.Position > archive.Position
+                    && period.TryFind(mark.Id, out var number)
+                    && number.Position <= archive.Position
+                )
+            )
+        )
         {
             return CommandResult.Of(CommandStatus.RegisterChanged);
         }
@@ -229,14 +271,16 @@ public sealed partial class RegisterTable : IStateFeature
         return CommandResult.Of(CommandStatus.Ok) with { Last = removed };
     }
 
-    /// <summary>Lets a sequence of a restored cluster go on, above the numbers that are in use. A refusal changes nothing.</summary>
+    /// <summary>
+    /// Lets a sequence of a restored cluster go on, above the numbers that are in use. A refusal changes nothing.
+    /// </summary>
     internal CommandStatus Release(ReleaseCommand release, Moment now) =>
         _sequences.Find(release.Name) is not { } sequence ? CommandStatus.NotFound
         : sequence.Register is { } register ? GoAbove(register, release.Numbers, now)
         : CommandStatus.NoRegister;
 
-    /// <summary>Has periods go on above these numbers. Those that a restored cluster has forgotten get a line without date and
-    /// key.</summary>
+    /// <summary>Has periods go on above these numbers. Those that a restored cluster has forgotten get a line without
+    /// date and key.</summary>
     /// <remarks>Of its other periods nobody has said what they gave since the backup: they are closed.</remarks>
     internal CommandStatus GoAbove(Register register, IReadOnlyList<string> numbers, Moment now)
     {
@@ -253,9 +297,15 @@ public sealed partial class RegisterTable : IStateFeature
         }
 
         // Where all is archived, so are they: else a sequence that has given very many since could never go on.
-        var missing = above.ToDictionary(each => each.Key, each => register.Find(each.Key) is { } period && period.Numbers.Count == 0 && period.Row.KeptFrom > period.Row.Start
-            ? 0
-            : Math.Max(0m, each.Value.Id - (decimal)register.LastOf(register.Find(each.Key))));
+        var missing = above.ToDictionary(
+            each => each.Key,
+            each =>
+                register.Find(each.Key) is { } period
+                && period.Numbers.Count == 0
+                && period.Row.KeptFrom > period.Row.Start
+                    ? 0
+                    : Math.Max(0m, each.Value.Id - (decimal)register.LastOf(register.Find(each.Key)))
+        );
         if (missing.Values.Sum() > _limits.MaxNumbers - Count)
         {
             return CommandStatus.RegistersFull;
@@ -269,7 +319,15 @@ public sealed partial class RegisterTable : IStateFeature
             Count += (int)missing[begin];
         }
 
-        foreach (var period in register.Periods.Where(period => above.ContainsKey(period.Row.Begin) ? period.Row.ClosedMs > 0 : period.Row.ClosedMs == 0 && _sequences.IsHeld(register.Row.Name)).ToList())
+        foreach (
+            var period in register
+                .Periods.Where(period =>
+                    above.ContainsKey(period.Row.Begin)
+                        ? period.Row.ClosedMs > 0
+                        : period.Row.ClosedMs == 0 && _sequences.IsHeld(register.Row.Name)
+                )
+                .ToList()
+        )
         {
             register.SetClosed(period, period.Row.ClosedMs > 0 ? 0 : Math.Max(now.TimeMs, 1));
         }
@@ -278,26 +336,53 @@ public sealed partial class RegisterTable : IStateFeature
         return CommandStatus.Ok;
     }
 
-    /// <summary>What a session's request got; refused when a number of it was voided since, as whoever still asks would use it.</summary>
+    /// <summary>
+    /// What a session's request got; refused when a number of it was voided since, as whoever still asks would use it.
+    /// </summary>
     internal CommandResult UnlessVoid(string name, in CommandResult answer)
     {
         var (first, last) = (answer.First, answer.Last);
-        return answer is { Status: CommandStatus.Ok, Form: { } form } && _sequences.Find(name)?.Register is { } register
-            && register.Find(register.Row.Rule.BeginOf(form.Date))?.Voids.Exists(mark => mark.Id >= first && mark.Id <= last) == true
-            ? answer with { Status = CommandStatus.NumberVoid }
+        return
+            answer is { Status: CommandStatus.Ok, Form: { } form }
+            && _sequences.Find(name)?.Register is { } register
+            && register
+                .Find(register.Row.Rule.BeginOf(form.Date))
+                ?.Voids.Exists(mark => mark.Id >= first && mark.Id <= last) == true
+            ? answer with
+            {
+                Status = CommandStatus.NumberVoid,
+            }
             : answer;
     }
 
-    /// <summary>What a request got before; a number that is void by now is told to nobody, as he would use it.</summary>
+    /// <summary>
+    /// What a request got before; a number that is void by now is told to nobody, as he would use it.
+    /// </summary>
     private static CommandResult GivenBefore(Register register, KeyRecord known, int count)
     {
         var (request, first, expiresMs) = known.Read();
-        return request.Count != count ? CommandResult.Of(CommandStatus.KeyReused) with { KeyExpiresMs = expiresMs }
-            : Given(first, count, expiresMs, register.FormOf(request.Date)) with { KeyRepeated = true, Status = request.IsVoid ? CommandStatus.NumberVoid : CommandStatus.Ok };
+        return request.Count != count
+            ? CommandResult.Of(CommandStatus.KeyReused) with
+            {
+                KeyExpiresMs = expiresMs,
+            }
+            : Given(first, count, expiresMs, register.FormOf(request.Date)) with
+            {
+                KeyRepeated = true,
+                Status = request.IsVoid ? CommandStatus.NumberVoid : CommandStatus.Ok,
+            };
     }
 
     private static CommandResult Given(long first, int count, long expiresMs, PrintedForm form) =>
-        new() { Status = CommandStatus.Ok, First = first, Last = first + count - 1, Step = 1, KeyExpiresMs = expiresMs, Form = form };
+        new()
+        {
+            Status = CommandStatus.Ok,
+            First = first,
+            Last = first + count - 1,
+            Step = 1,
+            KeyExpiresMs = expiresMs,
+            Form = form,
+        };
 
     private static bool TryFindKey(Sequence sequence, ReadOnlySpan<byte> key, long timeMs, out KeyRecord record)
     {

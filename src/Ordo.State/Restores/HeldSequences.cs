@@ -7,8 +7,8 @@ using Ordo.Machine;
 namespace Ordo.State;
 
 /// <summary>After a restore no sequence gives ids before somebody has said from where on.</summary>
-/// <remarks>What was given since the backup is not known, nor which sequences are new since then. So every name waits that was not
-/// released, until all are.</remarks>
+/// <remarks>What was given since the backup is not known, nor which sequences are new since then. So every name waits
+/// that was not released, until all are.</remarks>
 internal sealed class HeldSequences(ContentHash content)
 {
     private readonly SortedSet<string> _released = new(StringComparer.Ordinal);
@@ -51,9 +51,12 @@ internal sealed class HeldSequences(ContentHash content)
         _released.Clear();
     }
 
-    public IImagePart? Capture() => _backup is { } backup ? new Image(backup, [.. _released.Select(name => new ReleasedRow(name))]) : null;
+    public IImagePart? Capture() =>
+        _backup is { } backup ? new Image(backup, [.. _released.Select(name => new ReleasedRow(name))]) : null;
 
-    /// <summary>Takes a record out of an image; false when it does not come in the order of names, behind that of the backup.</summary>
+    /// <summary>
+    /// Takes a record out of an image; false when it does not come in the order of names, behind that of the backup.
+    /// </summary>
     public bool TryLoad(RecordKind kind, ref ByteReader fields)
     {
         if (kind == RecordKind.Restored)
@@ -70,7 +73,10 @@ internal sealed class HeldSequences(ContentHash content)
 
         var name = fields.Raw(fields.Remaining);
         var released = Encoding.ASCII.GetString(name);
-        var fits = SequenceName.IsValid(name) && _backup is not null && (_released.Max is not { } last || string.CompareOrdinal(last, released) < 0);
+        var fits =
+            SequenceName.IsValid(name)
+            && _backup is not null
+            && (_released.Max is not { } last || string.CompareOrdinal(last, released) < 0);
         if (fits)
         {
             Release(released);

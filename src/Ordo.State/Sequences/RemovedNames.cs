@@ -23,7 +23,9 @@ internal sealed class RemovedNames
     /// <summary>Adds a name; false when it is there, or was not removed later than all others.</summary>
     public bool TryAdd(in RemovedRow row)
     {
-        var fits = (_byPosition.Last is not { } last || last.ValueRef.Position < row.Position) && !_byName.ContainsKey(row.Name);
+        var fits =
+            (_byPosition.Last is not { } last || last.ValueRef.Position < row.Position)
+            && !_byName.ContainsKey(row.Name);
         if (fits)
         {
             _byName.Add(row.Name, _byPosition.AddLast(row));
@@ -70,7 +72,9 @@ internal sealed class RemovedImage(RemovedRow[] rows) : IImagePart
     }
 }
 
-/// <summary>A name that was removed: at which position, and the id with which its sequence would have gone on.</summary>
+/// <summary>
+/// A name that was removed: at which position, and the id with which its sequence would have gone on.
+/// </summary>
 internal readonly record struct RemovedRow(ulong Position, string Name, long NextId) : IRecord
 {
     public void WriteTo(ByteWriter writer)

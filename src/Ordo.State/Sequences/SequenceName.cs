@@ -14,7 +14,9 @@ public static class SequenceName
     private static readonly SearchValues<char> AllowedChars = SearchValues.Create(Allowed);
     private static readonly SearchValues<byte> AllowedBytes = SearchValues.Create(Encoding.ASCII.GetBytes(Allowed));
 
-    /// <summary>One line that says what a name must be, or null when this is one. Topics and their readers have the same names.</summary>
+    /// <summary>
+    /// One line that says what a name must be, or null when this is one. Topics and their readers have the same names.
+    /// </summary>
     public static string? Check(string? name, string of = "sequence") =>
         name is { Length: > 0 and <= MaxLength } && !name.AsSpan().ContainsAnyExcept(AllowedChars)
             ? null

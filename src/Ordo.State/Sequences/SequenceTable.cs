@@ -20,18 +20,19 @@ public sealed class SequenceTable : IStateFeature
     private readonly HeldSequences _held;
     private Sequence? _lastLoaded;
 
-    internal SequenceTable(ContentHash content, StateLimits limits, KeyStore keys) => (_content, _limits, _keys, _held) = (content, limits, keys, new HeldSequences(content));
+    internal SequenceTable(ContentHash content, StateLimits limits, KeyStore keys) =>
+        (_content, _limits, _keys, _held) = (content, limits, keys, new HeldSequences(content));
 
     public int Count => _byName.Count;
 
     internal RegisterTable Registers { get; set; } = null!; // Which knows this table, too.
 
-    /// <summary>When the backup was made that the cluster was restored from; null once no sequence is held back for it any more.</summary>
+    /// <summary>
+    /// When the backup was made that the cluster was restored from; null once no sequence is held back for it any more.
+    /// </summary>
     public long? BackupMs => _held.BackupMs;
 
-    void IStateFeature.Sweep(long timeMs)
-    {
-    }
+    void IStateFeature.Sweep(long timeMs) { }
 
     CommandResult IStateFeature.Execute(in CommandView command, Moment now)
     {
@@ -47,7 +48,9 @@ public sealed class SequenceTable : IStateFeature
         };
     }
 
-    /// <summary>Gives the next ids, or what the key got before. Refusals come first, so that a refused command changes nothing.</summary>
+    /// <summary>
+    /// Gives the next ids, or what the key got before. Refusals come first, so that a refused command changes nothing.
+    /// </summary>
     private CommandResult Next(in SequenceRequest request, bool isFirstForm, long timeMs)
     {
         var sequence = _byName.Find(request.Name);
@@ -77,7 +80,9 @@ public sealed class SequenceTable : IStateFeature
             return CommandResult.Of(CommandStatus.SequencesFull);
         }
 
-        sequence ??= Add(SequenceView.Fresh(Encoding.ASCII.GetString(request.Name), 1, 1, DefaultRetentionMs(isFirstForm)));
+        sequence ??= Add(
+            SequenceView.Fresh(Encoding.ASCII.GetString(request.Name), 1, 1, DefaultRetentionMs(isFirstForm))
+        );
         if (!sequence.Row.TryAdvance(request.Count, out var advanced))
         {
             return CommandResult.Of(CommandStatus.Exhausted);
@@ -85,23 +90,35 @@ public sealed class SequenceTable : IStateFeature
 
         var first = sequence.Row.Last + advanced.Step;
         _content.Replace(ref sequence.Row, advanced);
-        var expiresMs = keyed ? Keep(sequence, request.Key, new KeyedRequest(request.Count, request.CreateIfMissing), first, timeMs) : 0;
+        var expiresMs = keyed
+            ? Keep(sequence, request.Key, new KeyedRequest(request.Count, request.CreateIfMissing), first, timeMs)
+            : 0;
         return Given(advanced.Step, first, request.Count, expiresMs);
     }
 
-    /// <summary>Whether a sequence gives ids, or is to be created for it: it may be unknown, removed, or wait after a restore.</summary>
+    /// <summary>
+    /// Whether a sequence gives ids, or is to be created for it: it may be unknown, removed, or wait after a restore.
+    /// </summary>
     internal bool MayGive(ReadOnlySpan<byte> name, Sequence? sequence, bool createIfMissing, out CommandResult refusal)
     {
         refusal = default;
         if (_held.BackupMs is { } backupMs && _held.Holds(Encoding.ASCII.GetString(name)))
         {
-            refusal = CommandResult.Of(CommandStatus.Restored) with { First = sequence?.Row.NextId ?? 0, KeyExpiresMs = backupMs };
+            refusal = CommandResult.Of(CommandStatus.Restored) with
+            {
+                First = sequence?.Row.NextId ?? 0,
+                KeyExpiresMs = backupMs,
+            };
         }
         else if (sequence is null && !createIfMissing)
         {
             refusal = CommandResult.Of(CommandStatus.NotFound);
         }
-        else if (sequence is null && _removed.Count > 0 && _removed.TryFind(Encoding.ASCII.GetString(name), out var removed))
+        else if (
+            sequence is null
+            && _removed.Count > 0
+            && _removed.TryFind(Encoding.ASCII.GetString(name), out var removed)
+        )
         {
             refusal = CommandResult.Of(CommandStatus.Removed) with { First = removed.NextId };
         }
@@ -109,7 +126,10 @@ public sealed class SequenceTable : IStateFeature
         return refusal.Status == CommandStatus.None;
     }
 
-    /// <summary>Creates a sequence, or finds it created just so. A retention that is not asked for may be any: it can be changed.</summary>
+    /// <summary>
+    /// Creates a sequence, or finds it created just so. A retention that is not asked for may be any: it can be
+    /// changed.
+    /// </summary>
     private CommandResult Create(in SequenceRequest request, bool isFirstForm)
     {
         var retentionMs = request.KeyRetentionMs == 0 ? DefaultRetentionMs(isFirstForm) : request.KeyRetentionMs;
@@ -117,17 +137,29 @@ public sealed class SequenceTable : IStateFeature
         {
             var row = sequence.Row;
             var keepsKeysSo = row.KeyRetentionMs == retentionMs || (request.KeyRetentionMs == 0 && !isFirstForm);
-            var same = row.Start == request.Start && row.Step == request.Step && keepsKeysSo && sequence.Register is null;
-            return Shown(same ? CommandStatus.Ok : CommandStatus.Differs, sequence.View) with { Existed = true, Form = sequence.Register?.FormOf(PeriodRule.FirstDate) };
+            var same =
+                row.Start == request.Start && row.Step == request.Step && keepsKeysSo && sequence.Register is null;
+            return Shown(same ? CommandStatus.Ok : CommandStatus.Differs, sequence.View) with
+            {
+                Existed = true,
+                Form = sequence.Register?.FormOf(PeriodRule.FirstDate),
+            };
         }
 
-        return TryCreate(Encoding.ASCII.GetString(request.Name), request.Start, request.Step, retentionMs, out var removed) is { } added
-            ? Shown(CommandStatus.Ok, added.Row) with { First = removed }
+        return
+            TryCreate(Encoding.ASCII.GetString(request.Name), request.Start, request.Step, retentionMs, out var removed)
+                is { } added
+            ? Shown(CommandStatus.Ok, added.Row) with
+            {
+                First = removed,
+            }
             : CommandResult.Of(CommandStatus.SequencesFull);
     }
 
     /// <summary>Creates a sequence that is not there; null when there is no room.</summary>
-    /// <param name="removed">With which id one of this name would have gone on that was removed; 0 when none was.</param>
+    /// <param name="removed">
+    /// With which id one of this name would have gone on that was removed; 0 when none was.
+    /// </param>
     internal Sequence? TryCreate(string name, long start, long step, long retentionMs, out long removed)
     {
         removed = 0;
@@ -156,7 +188,9 @@ public sealed class SequenceTable : IStateFeature
         return Shown(CommandStatus.Ok, sequence.View);
     }
 
-    /// <summary>Removes a sequence with its keys, and remembers its name unless the command is of the first form.</summary>
+    /// <summary>
+    /// Removes a sequence with its keys, and remembers its name unless the command is of the first form.
+    /// </summary>
     private CommandResult Remove(in SequenceRequest request, bool isFirstForm, ulong position)
     {
         if (_byName.Find(request.Name) is not { } sequence)
@@ -193,10 +227,17 @@ public sealed class SequenceTable : IStateFeature
         var advance = request.Advance;
         if (request.Name.Length > 0)
         {
-            return _held.Holds(request.Name) || request.Above > 0 ? CommandResult.Of(Release(request.Name, request.Above, advance, now)) : CommandResult.Of(CommandStatus.Ok) with { Existed = true };
+            return _held.Holds(request.Name) || request.Above > 0
+                ? CommandResult.Of(Release(request.Name, request.Above, advance, now))
+                : CommandResult.Of(CommandStatus.Ok) with
+                {
+                    Existed = true,
+                };
         }
 
-        var waiting = _byName.All.Where(sequence => sequence.Register is null && _held.Holds(sequence.Row.Name)).ToList();
+        var waiting = _byName
+            .All.Where(sequence => sequence.Register is null && _held.Holds(sequence.Row.Name))
+            .ToList();
         if (!waiting.TrueForAll(sequence => sequence.Row.TryLeaveOut(advance, out _)))
         {
             return CommandResult.Of(CommandStatus.Exhausted);
@@ -239,9 +280,13 @@ public sealed class SequenceTable : IStateFeature
         }
         else if (sequence.Register is { } register && (above > 0 || advance > 0))
         {
-            return above > 0 ? Registers.GoAbove(register, [above.ToString(CultureInfo.InvariantCulture)], now) : CommandStatus.NoNumber; // Formats may be digits alone.
+            return above > 0
+                ? Registers.GoAbove(register, [above.ToString(CultureInfo.InvariantCulture)], now)
+                : CommandStatus.NoNumber; // Formats may be digits alone.
         }
-        else if (!(above > 0 ? sequence.Row.TryGoAbove(above, out var next) : sequence.Row.TryLeaveOut(advance, out next)))
+        else if (
+            !(above > 0 ? sequence.Row.TryGoAbove(above, out var next) : sequence.Row.TryLeaveOut(advance, out next))
+        )
         {
             return CommandStatus.Exhausted;
         }
@@ -281,16 +326,28 @@ public sealed class SequenceTable : IStateFeature
 
         var (request, first, expiresMs) = record.Read();
         var step = sequence.Row.Step;
-        info = new KeyInfo(first, LastOf(step, first, request.Count), step, expiresMs, sequence.Register?.FormOf(request.Date), request.IsVoid);
+        info = new KeyInfo(
+            first,
+            LastOf(step, first, request.Count),
+            step,
+            expiresMs,
+            sequence.Register?.FormOf(request.Date),
+            request.IsVoid
+        );
         return true;
     }
 
-    /// <summary>What this request got under its key. Whether the key had it from an earlier one is not known any more.</summary>
+    /// <summary>
+    /// What this request got under its key. Whether the key had it from an earlier one is not known any more.
+    /// </summary>
     bool IStateFeature.TryFindAnswer(Command command, ulong digest, long timeMs, out CommandResult result)
     {
         result = default;
-        if (command is not NextCommand { Key: { } key } next || !TryFindKey(next.Name, key, timeMs, out var sequence, out var record)
-            || record.Read().Request != new KeyedRequest(next.Count, next.CreateIfMissing))
+        if (
+            command is not NextCommand { Key: { } key } next
+            || !TryFindKey(next.Name, key, timeMs, out var sequence, out var record)
+            || record.Read().Request != new KeyedRequest(next.Count, next.CreateIfMissing)
+        )
         {
             return false;
         }
@@ -299,8 +356,11 @@ public sealed class SequenceTable : IStateFeature
         return true;
     }
 
-    /// <summary>Up to <paramref name="limit"/> sequences whose names come after <paramref name="after"/>, in ordinal order.</summary>
-    public IReadOnlyList<SequenceView> List(string after, int limit) => [.. _byName.After(after).Take(limit).Select(sequence => sequence.View)];
+    /// <summary>
+    /// Up to <paramref name="limit"/> sequences whose names come after <paramref name="after"/>, in ordinal order.
+    /// </summary>
+    public IReadOnlyList<SequenceView> List(string after, int limit) =>
+        [.. _byName.After(after).Take(limit).Select(sequence => sequence.View)];
 
     void IStateFeature.Capture(ICollection<IImagePart> parts)
     {
@@ -333,7 +393,9 @@ public sealed class SequenceTable : IStateFeature
                 fields.Raw(fields.Remaining);
                 return TryLoadKey(record);
             case RecordKind.Removed:
-                return RemovedRow.Read(ref fields) is var removed && !fields.Failed && TryLoadRemoved(removed, now.Position);
+                return RemovedRow.Read(ref fields) is var removed
+                    && !fields.Failed
+                    && TryLoadRemoved(removed, now.Position);
             case RecordKind.Restored or RecordKind.Released:
                 return _held.TryLoad(kind, ref fields);
             default:
@@ -353,14 +415,26 @@ public sealed class SequenceTable : IStateFeature
         return true;
     }
 
-    /// <summary>Takes a removed name out of an image, behind all sequences; false when there is no room or a sequence has it.</summary>
+    /// <summary>
+    /// Takes a removed name out of an image, behind all sequences; false when there is no room or a sequence has it.
+    /// </summary>
     private bool TryLoadRemoved(in RemovedRow row, ulong position) =>
-        _byName.Count + _removed.Count < _limits.MaxSequences && row.Position <= position && !_byName.TryGet(row.Name, out _) && Remember(row);
+        _byName.Count + _removed.Count < _limits.MaxSequences
+        && row.Position <= position
+        && !_byName.TryGet(row.Name, out _)
+        && Remember(row);
 
-    /// <summary>Takes a key of the sequence loaded last out of an image; false when it does not come in the order of expiry.</summary>
+    /// <summary>
+    /// Takes a key of the sequence loaded last out of an image; false when it does not come in the order of expiry.
+    /// </summary>
     private bool TryLoadKey(ReadOnlySpan<byte> bytes)
     {
-        if (_lastLoaded is null || _keys.IsFull || !KeyRecord.TryRead(bytes, out var record) || !record.Read().Request.IsValid)
+        if (
+            _lastLoaded is null
+            || _keys.IsFull
+            || !KeyRecord.TryRead(bytes, out var record)
+            || !record.Read().Request.IsValid
+        )
         {
             return false;
         }
@@ -377,14 +451,18 @@ public sealed class SequenceTable : IStateFeature
 
     private bool IsFull => _byName.Count >= _limits.MaxSequences;
 
-    private static long DefaultRetentionMs(bool isFirstForm) => isFirstForm ? RequestKey.FirstDefaultRetentionMs : RequestKey.DefaultRetentionMs;
+    private static long DefaultRetentionMs(bool isFirstForm) =>
+        isFirstForm ? RequestKey.FirstDefaultRetentionMs : RequestKey.DefaultRetentionMs;
 
     private static CommandResult AnswerAgain(in SequenceView row, KeyRecord known, in SequenceRequest request)
     {
         var (before, _, expiresMs) = known.Read();
         return before == new KeyedRequest(request.Count, request.CreateIfMissing)
             ? GivenBefore(row, known)
-            : CommandResult.Of(CommandStatus.KeyReused) with { KeyExpiresMs = expiresMs };
+            : CommandResult.Of(CommandStatus.KeyReused) with
+            {
+                KeyExpiresMs = expiresMs,
+            };
     }
 
     private static CommandResult GivenBefore(in SequenceView row, KeyRecord known)
@@ -393,27 +471,32 @@ public sealed class SequenceTable : IStateFeature
         return Given(row.Step, first, request.Count, expiresMs) with { KeyRepeated = true };
     }
 
-    private static CommandResult Given(long step, long first, int count, long keyExpiresMs) => new()
-    {
-        Status = CommandStatus.Ok,
-        First = first,
-        Last = LastOf(step, first, count),
-        Step = step,
-        KeyExpiresMs = keyExpiresMs,
-    };
+    private static CommandResult Given(long step, long first, int count, long keyExpiresMs) =>
+        new()
+        {
+            Status = CommandStatus.Ok,
+            First = first,
+            Last = LastOf(step, first, count),
+            Step = step,
+            KeyExpiresMs = keyExpiresMs,
+        };
 
-    internal static CommandResult Shown(CommandStatus status, in SequenceView row) => new()
-    {
-        Status = status,
-        Start = row.Start,
-        Step = row.Step,
-        Last = row.Last,
-        KeyRetentionMs = row.KeyRetentionMs,
-    };
+    internal static CommandResult Shown(CommandStatus status, in SequenceView row) =>
+        new()
+        {
+            Status = status,
+            Start = row.Start,
+            Step = row.Step,
+            Last = row.Last,
+            KeyRetentionMs = row.KeyRetentionMs,
+        };
 
     private static long LastOf(long step, long first, int count) => first + ((count - 1) * step);
 
-    /// <summary>Keeps a key for the sequence's retention, but never shorter than the one before: the queue is in order of expiry.</summary>
+    /// <summary>
+    /// Keeps a key for the sequence's retention, but never shorter than the one before: the queue is in order of
+    /// expiry.
+    /// </summary>
     internal long Keep(Sequence sequence, ReadOnlySpan<byte> key, KeyedRequest asked, long first, long timeMs)
     {
         var keys = sequence.KeysForWriting();
@@ -434,7 +517,9 @@ public sealed class SequenceTable : IStateFeature
         return fits;
     }
 
-    /// <summary>Adds a sequence, for which there is room. Where removed names take it, the one removed first is forgotten.</summary>
+    /// <summary>
+    /// Adds a sequence, for which there is room. Where removed names take it, the one removed first is forgotten.
+    /// </summary>
     private Sequence Add(in SequenceView row)
     {
         if (_byName.Count + _removed.Count >= _limits.MaxSequences)
@@ -454,11 +539,19 @@ public sealed class SequenceTable : IStateFeature
 
     internal Sequence? Find(string name) => _byName.TryGet(name, out var sequence) ? sequence : null;
 
-    internal bool TryFindKey(string name, string key, long timeMs, [NotNullWhen(true)] out Sequence? sequence, out KeyRecord record)
+    internal bool TryFindKey(
+        string name,
+        string key,
+        long timeMs,
+        [NotNullWhen(true)] out Sequence? sequence,
+        out KeyRecord record
+    )
     {
         record = default;
         Span<byte> bytes = stackalloc byte[RequestKey.MaxLength];
-        return _byName.TryGet(name, out sequence) && sequence.Keys is { } keys && RequestKey.Check(key) is null
+        return _byName.TryGet(name, out sequence)
+            && sequence.Keys is { } keys
+            && RequestKey.Check(key) is null
             && keys.TryFind(bytes[..Encoding.ASCII.GetBytes(key, bytes)], timeMs, out record);
     }
 }
@@ -466,12 +559,16 @@ public sealed class SequenceTable : IStateFeature
 /// <summary>One sequence in memory: its row, and its keys once it has some.</summary>
 internal sealed class Sequence(SequenceView row)
 {
-    /// <summary>The row; <see cref="ContentHash.Replace"/> changes it in place, so that taking an id allocates nothing.</summary>
+    /// <summary>
+    /// The row; <see cref="ContentHash.Replace"/> changes it in place, so that taking an id allocates nothing.
+    /// </summary>
     public SequenceView Row = row;
 
     public KeyTable? Keys { get; private set; }
 
-    /// <summary>What became of its numbers, for those that are printed; null for ids that are no more than that.</summary>
+    /// <summary>
+    /// What became of its numbers, for those that are printed; null for ids that are no more than that.
+    /// </summary>
     public Register? Register { get; set; }
 
     /// <summary>The row as people see it: a register counts in its newest period.</summary>

@@ -13,7 +13,9 @@ public readonly record struct SequenceView(string Name, long Start, long Step, l
     /// <summary>The id that comes next; 2⁶³ − 1 when none does.</summary>
     internal long NextId => Last > long.MaxValue - Step ? long.MaxValue : Last + Step;
 
-    /// <summary>The sequence after <paramref name="count"/> more ids; false, and no change, when they would pass 2⁶³ − 1.</summary>
+    /// <summary>
+    /// The sequence after <paramref name="count"/> more ids; false, and no change, when they would pass 2⁶³ − 1.
+    /// </summary>
     internal bool TryAdvance(int count, out SequenceView next)
     {
         var distance = count * Step; // At most 10⁵ · 10⁹: no overflow.
@@ -22,14 +24,18 @@ public readonly record struct SequenceView(string Name, long Start, long Step, l
         return !exhausted;
     }
 
-    /// <summary>The sequence with its next id above this one; false, and no change, when there is none below 2⁶³.</summary>
+    /// <summary>
+    /// The sequence with its next id above this one; false, and no change, when there is none below 2⁶³.
+    /// </summary>
     internal bool TryGoAbove(long id, out SequenceView next)
     {
         var steps = id <= Last ? 0 : (((Int128)id - Last) + Step - 1) / Step;
         return TryLeaveOut(steps, out next);
     }
 
-    /// <summary>The sequence without so many of its next ids; false, and no change, when there are not as many and one more.</summary>
+    /// <summary>
+    /// The sequence without so many of its next ids; false, and no change, when there are not as many and one more.
+    /// </summary>
     internal bool TryLeaveOut(Int128 ids, out SequenceView next)
     {
         var last = Last + (ids * Step);
@@ -53,7 +59,12 @@ public readonly record struct SequenceView(string Name, long Start, long Step, l
     {
         var name = reader.Raw(reader.Byte());
         var row = new SequenceView(
-            Encoding.ASCII.GetString(name), (long)reader.UInt64(), (long)reader.UInt64(), (long)reader.UInt64(), (long)reader.UInt64());
+            Encoding.ASCII.GetString(name),
+            (long)reader.UInt64(),
+            (long)reader.UInt64(),
+            (long)reader.UInt64(),
+            (long)reader.UInt64()
+        );
         if (!SequenceName.IsValid(name) || !row.IsPossible)
         {
             reader.Fail();
@@ -63,7 +74,8 @@ public readonly record struct SequenceView(string Name, long Start, long Step, l
     }
 
     private bool IsPossible =>
-        (SequenceRules.CheckStart(Start) ?? SequenceRules.CheckStep(Step) ?? RequestKey.CheckRetention(KeyRetentionMs)) is null
+        (SequenceRules.CheckStart(Start) ?? SequenceRules.CheckStep(Step) ?? RequestKey.CheckRetention(KeyRetentionMs))
+            is null
         && Last >= Start - Step
         && (ulong)(Last - (Start - Step)) % (ulong)Step == 0;
 }

@@ -4,7 +4,9 @@ using Ordo.Machine;
 
 namespace Ordo.State;
 
-/// <summary>The kept answer of one request, as the very bytes that are hashed and stand in the image, which shares them.</summary>
+/// <summary>
+/// The kept answer of one request, as the very bytes that are hashed and stand in the image, which shares them.
+/// </summary>
 internal readonly struct Answer
 {
     private const int NumberAt = 1;
@@ -32,7 +34,10 @@ internal readonly struct Answer
     /// <summary>The digest of a request: of the kind and the fields of its command as they are encoded.</summary>
     public static ulong DigestOf(ReadOnlySpan<byte> body) => Hash64.Of(body);
 
-    /// <summary>What a request under this number gets: the kept result if it is the same request, and a refusal if it is another.</summary>
+    /// <summary>
+    /// What a request under this number gets: the kept result if it is the same request, and a refusal if it is
+    /// another.
+    /// </summary>
     public CommandResult For(ulong digest) => digest == Digest ? Result : CommandResult.Of(CommandStatus.NumberReused);
 
     public static Answer Create(ByteWriter scratch, ulong number, ulong digest, in CommandResult result)

@@ -5,8 +5,12 @@ using Ordo.Machine;
 
 namespace Ordo.State;
 
-/// <summary>One session in memory: its row, and its answers by rising number. Only <see cref="SessionTable"/> changes it.</summary>
-/// <remarks>A client waits for some dozens of answers at most, nearly in order: a sorted list is the smallest and fastest thing.</remarks>
+/// <summary>
+/// One session in memory: its row, and its answers by rising number. Only <see cref="SessionTable"/> changes it.
+/// </summary>
+/// <remarks>
+/// A client waits for some dozens of answers at most, nearly in order: a sorted list is the smallest and fastest thing.
+/// </remarks>
 internal sealed class Session(SessionRow row)
 {
     private readonly List<Answer> _answers = [];
@@ -73,7 +77,8 @@ internal sealed class Session(SessionRow row)
     /// <summary>Where the number stands, or would stand. Most often it is the highest.</summary>
     private int IndexOf(ulong number)
     {
-        int low = 0, high = _answers.Count;
+        int low = 0,
+            high = _answers.Count;
         while (low < high)
         {
             var middle = (low + high) / 2;
@@ -91,7 +96,9 @@ internal sealed class Session(SessionRow row)
     }
 }
 
-/// <summary>One session. It was last used at an ordered time in unix milliseconds, and its client awaits number 1 at first.</summary>
+/// <summary>
+/// One session. It was last used at an ordered time in unix milliseconds, and its client awaits number 1 at first.
+/// </summary>
 internal readonly record struct SessionRow(ulong Id, long LastUsedMs, ulong LowestAwaited) : IRecord
 {
     public void WriteTo(ByteWriter writer)

@@ -9,9 +9,7 @@ public sealed record OpenSessionCommand : Command
 
     public override string? Check() => null;
 
-    internal override void WriteFields(ByteWriter writer)
-    {
-    }
+    internal override void WriteFields(ByteWriter writer) { }
 }
 
 /// <summary>Ends a session and forgets its answers.</summary>
@@ -31,7 +29,10 @@ internal static class SessionCommands
     public static ulong Read(CommandKind kind, ref ByteReader reader)
     {
         var closed = kind == CommandKind.CloseSession ? reader.Var() : 0;
-        if (kind is not (CommandKind.OpenSession or CommandKind.CloseSession) || (closed == 0 && kind == CommandKind.CloseSession))
+        if (
+            kind is not (CommandKind.OpenSession or CommandKind.CloseSession)
+            || (closed == 0 && kind == CommandKind.CloseSession)
+        )
         {
             reader.Fail();
         }

@@ -5,7 +5,9 @@ using Ordo.Machine;
 
 namespace Ordo.State;
 
-/// <summary>All sessions and their kept answers (PROMISES 13), from the one idle for longest to the one used last.</summary>
+/// <summary>
+/// All sessions and their kept answers (PROMISES 13), from the one idle for longest to the one used last.
+/// </summary>
 public sealed class SessionTable : IStateFeature
 {
     /// <summary>A session idle for longer than this, in ordered time, is dropped.</summary>
@@ -24,10 +26,16 @@ public sealed class SessionTable : IStateFeature
 
     public int AnswerCount { get; private set; }
 
-    /// <summary>Drops idle sessions, the longest idle first, at most <see cref="StateLimits.SessionsSweptPerCommand"/>.</summary>
+    /// <summary>
+    /// Drops idle sessions, the longest idle first, at most <see cref="StateLimits.SessionsSweptPerCommand"/>.
+    /// </summary>
     void IStateFeature.Sweep(long timeMs)
     {
-        for (var left = _limits.SessionsSweptPerCommand; left > 0 && _byUse.First is { } oldest && IsIdle(oldest.Value, timeMs); left--)
+        for (
+            var left = _limits.SessionsSweptPerCommand;
+            left > 0 && _byUse.First is { } oldest && IsIdle(oldest.Value, timeMs);
+            left--
+        )
         {
             End(oldest.Value);
         }
@@ -36,7 +44,9 @@ public sealed class SessionTable : IStateFeature
     CommandResult IStateFeature.Execute(in CommandView command, Moment now)
     {
         var fields = command.Fields;
-        return SessionCommands.Read(command.Kind, ref fields) is > 0 and var closed ? Close(closed, now.TimeMs) : Open(now);
+        return SessionCommands.Read(command.Kind, ref fields) is > 0 and var closed
+            ? Close(closed, now.TimeMs)
+            : Open(now);
     }
 
     /// <summary>Opens a session named by the position of its command.</summary>
@@ -62,7 +72,9 @@ public sealed class SessionTable : IStateFeature
         return CommandResult.Of(CommandStatus.Ok) with { SessionId = id };
     }
 
-    /// <summary>Gives the session of a request that is to be executed; or null, and the answer it got before or the refusal.</summary>
+    /// <summary>
+    /// Gives the session of a request that is to be executed; or null, and the answer it got before or the refusal.
+    /// </summary>
     internal Session? Admit(in SessionPlace request, ulong digest, long timeMs, out CommandResult answer)
     {
         if (!TryFindLive(request.SessionId, timeMs, out var session))
@@ -99,7 +111,9 @@ public sealed class SessionTable : IStateFeature
         }
     }
 
-    /// <summary>Whether a request is refused whatever is ordered before it; never because its session is unknown.</summary>
+    /// <summary>
+    /// Whether a request is refused whatever is ordered before it; never because its session is unknown.
+    /// </summary>
     /// <remarks>What is refused stays refused, so a member that lags behind may ask too.</remarks>
     public CommandStatus WouldRefuse(in SessionPlace request)
     {
@@ -115,7 +129,9 @@ public sealed class SessionTable : IStateFeature
     internal bool TryFindAnswer(ulong id, ulong number, long timeMs, out Answer answer)
     {
         answer = default;
-        return _byId.TryGetValue(id, out var session) && !IsIdle(session, timeMs) && session.TryFind(number, out answer);
+        return _byId.TryGetValue(id, out var session)
+            && !IsIdle(session, timeMs)
+            && session.TryFind(number, out answer);
     }
 
     bool IStateFeature.TryFindAnswer(Command command, ulong digest, long timeMs, out CommandResult result)
@@ -128,7 +144,8 @@ public sealed class SessionTable : IStateFeature
     {
         var rows = new SessionsImage.Row[_byId.Count];
         var answers = new Answer[AnswerCount];
-        int row = 0, answer = 0;
+        int row = 0,
+            answer = 0;
         foreach (var session in _byUse)
         {
             rows[row++] = new SessionsImage.Row(session.Row, session.AnswerCount);
@@ -156,8 +173,12 @@ public sealed class SessionTable : IStateFeature
     /// <summary>Takes a session out of an image; false when it does not come in the order of last use.</summary>
     private bool TryLoad(in SessionRow row, Moment now)
     {
-        var fits = _byId.Count < _limits.MaxSessions && row.Id <= now.Position && row.LastUsedMs <= now.TimeMs
-            && (_byUse.Last is not { } newest || newest.Value.Row.LastUsedMs <= row.LastUsedMs) && !_byId.ContainsKey(row.Id);
+        var fits =
+            _byId.Count < _limits.MaxSessions
+            && row.Id <= now.Position
+            && row.LastUsedMs <= now.TimeMs
+            && (_byUse.Last is not { } newest || newest.Value.Row.LastUsedMs <= row.LastUsedMs)
+            && !_byId.ContainsKey(row.Id);
         if (fits)
         {
             Add(row);
@@ -166,12 +187,19 @@ public sealed class SessionTable : IStateFeature
         return fits;
     }
 
-    /// <summary>Takes an answer of the session loaded last out of an image; false when it is outside the window or not in order.</summary>
+    /// <summary>
+    /// Takes an answer of the session loaded last out of an image; false when it is outside the window or not in order.
+    /// </summary>
     private bool TryLoadAnswer(ReadOnlySpan<byte> bytes)
     {
-        if (_byUse.Last?.Value is not { } session || AnswerCount >= _limits.MaxAnswers || !Answer.TryRead(bytes, out var answer)
-            || answer.Number < session.Row.LowestAwaited || answer.Number - session.Row.LowestAwaited >= SessionPlace.Window
-            || (session.AnswerCount > 0 && session.HighestKept >= answer.Number))
+        if (
+            _byUse.Last?.Value is not { } session
+            || AnswerCount >= _limits.MaxAnswers
+            || !Answer.TryRead(bytes, out var answer)
+            || answer.Number < session.Row.LowestAwaited
+            || answer.Number - session.Row.LowestAwaited >= SessionPlace.Window
+            || (session.AnswerCount > 0 && session.HighestKept >= answer.Number)
+        )
         {
             return false;
         }
@@ -223,7 +251,11 @@ public sealed class SessionTable : IStateFeature
     /// <summary>Notes that the session is in use, and drops the answers nobody waits for any more.</summary>
     private void Use(Session session, long timeMs, ulong lowestAwaited)
     {
-        var row = session.Row with { LastUsedMs = timeMs, LowestAwaited = Math.Max(session.Row.LowestAwaited, lowestAwaited) };
+        var row = session.Row with
+        {
+            LastUsedMs = timeMs,
+            LowestAwaited = Math.Max(session.Row.LowestAwaited, lowestAwaited),
+        };
         _content.Replace(ref session.Row, row);
         var (count, hashes) = session.DropBelow(row.LowestAwaited);
         _content.Remove(hashes);

@@ -2,7 +2,9 @@ using System;
 
 namespace Ordo.State;
 
-/// <summary>The sessions, the longest idle first, and their answers at one position. Rows are copies, answers are shared.</summary>
+/// <summary>
+/// The sessions, the longest idle first, and their answers at one position. Rows are copies, answers are shared.
+/// </summary>
 internal sealed class SessionsImage(SessionsImage.Row[] rows, Answer[] answers) : IImagePart
 {
     public RecordKind Kind => RecordKind.Session;

@@ -7,13 +7,26 @@ namespace Ordo.State;
 /// <summary>One message as it is kept. Its data shares the state's memory, which does not change.</summary>
 /// <param name="TimeMs">For people: the clock of the member that took it, in unix milliseconds.</param>
 /// <param name="Skipped">Whether replicas are to leave it out (PROMISES 21).</param>
-public readonly record struct StoredMessage(long Offset, long TimeMs, string Type, ReadOnlyMemory<byte> Data, bool Skipped)
+public readonly record struct StoredMessage(
+    long Offset,
+    long TimeMs,
+    string Type,
+    ReadOnlyMemory<byte> Data,
+    bool Skipped
+)
 {
     /// <summary>What a record takes at most besides type and data: kind, offset and two times.</summary>
     internal const int MaxHeadBytes = 1 + 9 + 7 + 7;
 
     /// <summary>Writes a record: kind, offset, the member's clock, the ordered time, type and data.</summary>
-    internal static void Write(ByteWriter writer, long offset, long clockMs, long timeMs, ReadOnlySpan<byte> type, ReadOnlySpan<byte> data)
+    internal static void Write(
+        ByteWriter writer,
+        long offset,
+        long clockMs,
+        long timeMs,
+        ReadOnlySpan<byte> type,
+        ReadOnlySpan<byte> data
+    )
     {
         writer.Byte((byte)RecordKind.Message);
         writer.Var((ulong)offset);
@@ -47,12 +60,19 @@ public readonly record struct StoredMessage(long Offset, long TimeMs, string Typ
     {
         var fields = Fields(record);
         var offset = (long)fields.Var();
-        var isGood = fields.Var() <= CommandCodec.MaxTimeMs && fields.Var() <= CommandCodec.MaxTimeMs && TopicRules.IsType(fields.Blob())
-            && !fields.Failed && fields.Remaining <= TopicRules.MaxMessageBytes;
+        var isGood =
+            fields.Var() <= CommandCodec.MaxTimeMs
+            && fields.Var() <= CommandCodec.MaxTimeMs
+            && TopicRules.IsType(fields.Blob())
+            && !fields.Failed
+            && fields.Remaining <= TopicRules.MaxMessageBytes;
         return isGood ? offset : 0;
     }
 
     private static ByteReader Fields(ReadOnlySpan<byte> record) => new(record[1..]);
 
-    private static string TextOf(ReadOnlySpan<byte> type) => type.IsEmpty ? "" : type.SequenceEqual("text/plain"u8) ? "text/plain" : Encoding.ASCII.GetString(type);
+    private static string TextOf(ReadOnlySpan<byte> type) =>
+        type.IsEmpty ? ""
+        : type.SequenceEqual("text/plain"u8) ? "text/plain"
+        : Encoding.ASCII.GetString(type);
 }

@@ -34,7 +34,9 @@ internal sealed class Topic(TopicRow row)
     /// <summary>What the hashes of its records begin with, so that a record counts for this topic only.</summary>
     public ulong Seed { get; } = KeyTable.SeedOf(KeysOf(row.Name));
 
-    /// <summary>The sum of the hashes of all that belongs to it, but for its row and its keys: what goes when it is removed.</summary>
+    /// <summary>
+    /// The sum of the hashes of all that belongs to it, but for its row and its keys: what goes when it is removed.
+    /// </summary>
     public ulong Content { get; set; }
 
     /// <summary>The offset given last; 0 when none was.</summary>
@@ -44,7 +46,10 @@ internal sealed class Topic(TopicRow row)
     public long Bytes => Messages.Bytes + Checkpoints.Sum(static each => each.Bytes) + (Upload?.Bytes ?? 0);
 
     /// <summary>Messages behind this one stay, whatever the limits say (PROMISES 20).</summary>
-    public long MayGoUpTo => Checkpoints.Count > 0 ? Checkpoints[0].Offset : Row.Limits.OnlyCovered ? 0 : long.MaxValue;
+    public long MayGoUpTo =>
+        Checkpoints.Count > 0 ? Checkpoints[0].Offset
+        : Row.Limits.OnlyCovered ? 0
+        : long.MaxValue;
 
     public KeyTable KeysForWriting() => Keys ??= new KeyTable(KeysOf(Row.Name));
 
@@ -52,7 +57,9 @@ internal sealed class Topic(TopicRow row)
     private static string KeysOf(string name) => "/" + name;
 }
 
-/// <summary>A state of a user's, which stands for all messages up to <see cref="Offset"/>; 0 while its parts are coming.</summary>
+/// <summary>
+/// A state of a user's, which stands for all messages up to <see cref="Offset"/>; 0 while its parts are coming.
+/// </summary>
 internal sealed record Checkpoint(ulong Upload, long Offset)
 {
     /// <summary>What stands before the data of a part: kind, upload and number.</summary>
@@ -66,7 +73,8 @@ internal sealed record Checkpoint(ulong Upload, long Offset)
     /// <summary>The sum of the hashes of its parts.</summary>
     public ulong Content { get; private set; }
 
-    public IEnumerable<ReadOnlyMemory<byte>> Parts => Records.Select(static record => (ReadOnlyMemory<byte>)record.AsMemory(HeadBytes));
+    public IEnumerable<ReadOnlyMemory<byte>> Parts =>
+        Records.Select(static record => (ReadOnlyMemory<byte>)record.AsMemory(HeadBytes));
 
     /// <summary>Adds a part, and gives its hash.</summary>
     public ulong Add(byte[] record, ulong seed)
@@ -89,8 +97,12 @@ internal sealed record Checkpoint(ulong Upload, long Offset)
     }
 }
 
-/// <summary>A topic as it stands in the image. Its id is the position of the command that created it, and so unique for ever.</summary>
-/// <param name="First">The first message that is kept, or the next one that comes: a publication alone does not change it.</param>
+/// <summary>
+/// A topic as it stands in the image. Its id is the position of the command that created it, and so unique for ever.
+/// </summary>
+/// <param name="First">
+/// The first message that is kept, or the next one that comes: a publication alone does not change it.
+/// </param>
 internal readonly record struct TopicRow(string Name, ulong Id, long First, TopicLimits Limits) : IRecord
 {
     public void WriteTo(ByteWriter writer)
@@ -110,7 +122,11 @@ internal readonly record struct TopicRow(string Name, ulong Id, long First, Topi
     {
         var name = reader.Raw(reader.Byte());
         var row = new TopicRow(
-            Encoding.ASCII.GetString(name), reader.UInt64(), (long)reader.UInt64(), new TopicLimits((long)reader.UInt64(), (long)reader.UInt64(), (long)reader.UInt64(), reader.Bool()));
+            Encoding.ASCII.GetString(name),
+            reader.UInt64(),
+            (long)reader.UInt64(),
+            new TopicLimits((long)reader.UInt64(), (long)reader.UInt64(), (long)reader.UInt64(), reader.Bool())
+        );
         if (!SequenceName.IsValid(name) || row.Id == 0 || row.First < 1 || row.Limits.Check() is not null)
         {
             reader.Fail();

@@ -11,16 +11,27 @@ public readonly record struct MessageContent(ReadOnlyMemory<byte> Data, string T
 /// <summary>A command on one topic.</summary>
 public abstract record TopicCommand(string Topic) : Command;
 
-/// <summary>Appends messages to a topic, all or none, one behind the other. With a key the same request is executed once.</summary>
+/// <summary>
+/// Appends messages to a topic, all or none, one behind the other. With a key the same request is executed once.
+/// </summary>
 public sealed record PublishCommand(
-    string Topic, IReadOnlyList<MessageContent> Messages, bool CreateIfMissing = true, string? Key = null) : TopicCommand(Topic)
+    string Topic,
+    IReadOnlyList<MessageContent> Messages,
+    bool CreateIfMissing = true,
+    string? Key = null
+) : TopicCommand(Topic)
 {
     internal override CommandKind Kind => CommandKind.Publish;
 
     public override string? Check() =>
-        TopicRules.CheckName(Topic) ?? (Key is null ? null : RequestKey.Check(Key))
-            ?? (Messages.Count is >= 1 and <= TopicRules.MaxBatch ? null : $"Messages must be published 1 to {TopicRules.MaxBatch} at once, not {Messages.Count}.")
-            ?? CheckMessages();
+        TopicRules.CheckName(Topic)
+        ?? (Key is null ? null : RequestKey.Check(Key))
+        ?? (
+            Messages.Count is >= 1 and <= TopicRules.MaxBatch
+                ? null
+                : $"Messages must be published 1 to {TopicRules.MaxBatch} at once, not {Messages.Count}."
+        )
+        ?? CheckMessages();
 
     internal override void WriteFields(ByteWriter writer)
     {
@@ -50,11 +61,15 @@ public sealed record PublishCommand(
             bytes += message.Data.Length + message.Type.Length;
         }
 
-        return bytes <= TopicRules.MaxMessageBytes + 1000 ? null : $"Messages that are published at once must be at most {TopicRules.MaxMessageBytes} bytes together.";
+        return bytes <= TopicRules.MaxMessageBytes + 1000
+            ? null
+            : $"Messages that are published at once must be at most {TopicRules.MaxMessageBytes} bytes together.";
     }
 }
 
-/// <summary>Creates a topic, the same again changing nothing; or, with <paramref name="Change"/>, gives one other limits.</summary>
+/// <summary>
+/// Creates a topic, the same again changing nothing; or, with <paramref name="Change"/>, gives one other limits.
+/// </summary>
 public sealed record SetTopicCommand(string Topic, TopicLimits Limits, bool Change = false) : TopicCommand(Topic)
 {
     internal override CommandKind Kind => CommandKind.SetTopic;
@@ -84,13 +99,18 @@ public sealed record RemoveTopicCommand(string Topic) : TopicCommand(Topic)
 
 /// <summary>Keeps the place of a reader under its name: the offset that it reads next; 0 forgets the reader.</summary>
 /// <param name="Back">Whether it may also go back, as when a person moves it; a late confirmation must not.</param>
-/// <param name="Id">The topic that the offset is of, so that it does not count for a later one of its name; 0 for whichever has it.</param>
-public sealed record MoveReaderCommand(string Topic, string Reader, long Next, bool Back = false, ulong Id = 0) : TopicCommand(Topic)
+/// <param name="Id">
+/// The topic that the offset is of, so that it does not count for a later one of its name; 0 for whichever has it.
+/// </param>
+public sealed record MoveReaderCommand(string Topic, string Reader, long Next, bool Back = false, ulong Id = 0)
+    : TopicCommand(Topic)
 {
     internal override CommandKind Kind => CommandKind.MoveReader;
 
     public override string? Check() =>
-        TopicRules.CheckName(Topic) ?? TopicRules.CheckReader(Reader) ?? (Next == 0 ? null : TopicRules.CheckOffset(Next));
+        TopicRules.CheckName(Topic)
+        ?? TopicRules.CheckReader(Reader)
+        ?? (Next == 0 ? null : TopicRules.CheckOffset(Next));
 
     internal override void WriteFields(ByteWriter writer)
     {
@@ -119,14 +139,20 @@ public sealed record SkipMessageCommand(string Topic, long Offset, ulong Id = 0)
 }
 
 /// <summary>Brings one part of a checkpoint; part 0 begins a new one, in place of one that was not sealed.</summary>
-public sealed record CheckpointPartCommand(string Topic, ulong Upload, int Part, ReadOnlyMemory<byte> Data) : TopicCommand(Topic)
+public sealed record CheckpointPartCommand(string Topic, ulong Upload, int Part, ReadOnlyMemory<byte> Data)
+    : TopicCommand(Topic)
 {
     internal override CommandKind Kind => CommandKind.CheckpointPart;
 
     public override long Bytes => Data.Length;
 
-    public override string? Check() => TopicRules.CheckName(Topic)
-        ?? (Part >= 0 && Data.Length <= TopicRules.MaxPartBytes ? null : $"A part of a checkpoint must be at most {TopicRules.MaxPartBytes} bytes.");
+    public override string? Check() =>
+        TopicRules.CheckName(Topic)
+        ?? (
+            Part >= 0 && Data.Length <= TopicRules.MaxPartBytes
+                ? null
+                : $"A part of a checkpoint must be at most {TopicRules.MaxPartBytes} bytes."
+        );
 
     internal override void WriteFields(ByteWriter writer)
     {
@@ -137,12 +163,17 @@ public sealed record CheckpointPartCommand(string Topic, ulong Upload, int Part,
     }
 }
 
-/// <summary>Makes the parts that came a checkpoint: a state that stands for all messages up to an offset (PROMISES 20).</summary>
+/// <summary>
+/// Makes the parts that came a checkpoint: a state that stands for all messages up to an offset (PROMISES 20).
+/// </summary>
 public sealed record SealCheckpointCommand(string Topic, ulong Upload, int Parts, long Offset) : TopicCommand(Topic)
 {
     internal override CommandKind Kind => CommandKind.SealCheckpoint;
 
-    public override string? Check() => TopicRules.CheckName(Topic) ?? (Parts >= 1 ? null : "A checkpoint must have a part.") ?? TopicRules.CheckOffset(Offset);
+    public override string? Check() =>
+        TopicRules.CheckName(Topic)
+        ?? (Parts >= 1 ? null : "A checkpoint must have a part.")
+        ?? TopicRules.CheckOffset(Offset);
 
     internal override void WriteFields(ByteWriter writer)
     {

@@ -4,7 +4,9 @@ using Ordo.Machine;
 
 namespace Ordo.State;
 
-/// <summary>The fields of a command on a topic, read in place. Each kind of command sets its own; the others are empty.</summary>
+/// <summary>
+/// The fields of a command on a topic, read in place. Each kind of command sets its own; the others are empty.
+/// </summary>
 internal ref struct TopicRequest
 {
     public ReadOnlySpan<byte> Name { get; private set; }
@@ -18,7 +20,9 @@ internal ref struct TopicRequest
     /// <summary>How many messages there are, or which part of a checkpoint, or how many parts.</summary>
     public int Count { get; private set; }
 
-    /// <summary>The messages one behind the other (<see cref="ReadMessage"/>), or the bytes of a checkpoint's part.</summary>
+    /// <summary>
+    /// The messages one behind the other (<see cref="ReadMessage"/>), or the bytes of a checkpoint's part.
+    /// </summary>
     public ReadOnlySpan<byte> Content { get; private set; }
 
     public ReadOnlySpan<byte> Reader { get; private set; }
@@ -32,21 +36,25 @@ internal ref struct TopicRequest
 
     public TopicLimits Limits { get; private set; }
 
-    /// <summary>Reads the fields of a command of this kind; the reader fails when they break a rule, and for any other kind.</summary>
+    /// <summary>
+    /// Reads the fields of a command of this kind; the reader fails when they break a rule, and for any other kind.
+    /// </summary>
     public static TopicRequest Read(CommandKind kind, scoped ref ByteReader reader)
     {
         var request = new TopicRequest { Name = reader.Blob() };
-        var isGood = SequenceName.IsValid(request.Name) && kind switch
-        {
-            CommandKind.Publish => request.ReadPublication(ref reader),
-            CommandKind.SetTopic => request.ReadLimits(ref reader),
-            CommandKind.RemoveTopic => true,
-            CommandKind.MoveReader => request.ReadPlace(ref reader),
-            CommandKind.SkipMessage => request.ReadSkip(ref reader),
-            CommandKind.CheckpointPart => request.ReadPart(ref reader),
-            CommandKind.SealCheckpoint => request.ReadSeal(ref reader),
-            _ => false,
-        };
+        var isGood =
+            SequenceName.IsValid(request.Name)
+            && kind switch
+            {
+                CommandKind.Publish => request.ReadPublication(ref reader),
+                CommandKind.SetTopic => request.ReadLimits(ref reader),
+                CommandKind.RemoveTopic => true,
+                CommandKind.MoveReader => request.ReadPlace(ref reader),
+                CommandKind.SkipMessage => request.ReadSkip(ref reader),
+                CommandKind.CheckpointPart => request.ReadPart(ref reader),
+                CommandKind.SealCheckpoint => request.ReadSeal(ref reader),
+                _ => false,
+            };
         if (!isGood)
         {
             reader.Fail();
@@ -56,7 +64,11 @@ internal ref struct TopicRequest
     }
 
     /// <summary>Reads one message of a publication's <see cref="Content"/>.</summary>
-    public static void ReadMessage(scoped ref ByteReader reader, out ReadOnlySpan<byte> type, out ReadOnlySpan<byte> data)
+    public static void ReadMessage(
+        scoped ref ByteReader reader,
+        out ReadOnlySpan<byte> type,
+        out ReadOnlySpan<byte> data
+    )
     {
         type = reader.Blob();
         data = reader.Blob();
@@ -71,7 +83,12 @@ internal ref struct TopicRequest
         var name = Encoding.ASCII.GetString(Name);
         return kind switch
         {
-            CommandKind.Publish => new PublishCommand(name, Messages(), Flag, Key.IsEmpty ? null : Encoding.ASCII.GetString(Key)),
+            CommandKind.Publish => new PublishCommand(
+                name,
+                Messages(),
+                Flag,
+                Key.IsEmpty ? null : Encoding.ASCII.GetString(Key)
+            ),
             CommandKind.SetTopic => new SetTopicCommand(name, Limits, Flag),
             CommandKind.RemoveTopic => new RemoveTopicCommand(name),
             CommandKind.MoveReader => new MoveReaderCommand(name, Encoding.ASCII.GetString(Reader), Offset, Flag, Id),

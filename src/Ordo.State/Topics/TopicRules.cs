@@ -2,7 +2,9 @@ using System;
 
 namespace Ordo.State;
 
-/// <summary>What topics, messages and checkpoints may be. A check gives one line that says what is wrong, or null.</summary>
+/// <summary>
+/// What topics, messages and checkpoints may be. A check gives one line that says what is wrong, or null.
+/// </summary>
 public static class TopicRules
 {
     /// <summary>The longest message, in bytes: with its type and its key it fits into one command.</summary>
@@ -28,19 +30,30 @@ public static class TopicRules
             ? null
             : "A message's type must be at most 200 visible ASCII characters, such as text/plain.";
 
-    public static string? CheckBytes(long bytes) => bytes <= MaxMessageBytes ? null : $"A message must be at most {MaxMessageBytes} bytes, not {bytes}.";
+    public static string? CheckBytes(long bytes) =>
+        bytes <= MaxMessageBytes ? null : $"A message must be at most {MaxMessageBytes} bytes, not {bytes}.";
 
-    public static string? CheckOffset(long offset) => offset >= 1 ? null : "An offset must be 1 to 9223372036854775807.";
+    public static string? CheckOffset(long offset) =>
+        offset >= 1 ? null : "An offset must be 1 to 9223372036854775807.";
 
-    internal static bool IsType(ReadOnlySpan<byte> type) => type.Length <= MaxTypeLength && !type.ContainsAnyExceptInRange((byte)' ', (byte)'~');
+    internal static bool IsType(ReadOnlySpan<byte> type) =>
+        type.Length <= MaxTypeLength && !type.ContainsAnyExceptInRange((byte)' ', (byte)'~');
 }
 
 /// <summary>What lets a topic's oldest messages go: too many, too many bytes, too old. 0 is no limit.</summary>
-/// <remarks>A message goes when a newer one comes or its time is over, never one that the older of two checkpoints leaves out.</remarks>
+/// <remarks>
+/// A message goes when a newer one comes or its time is over, never one that the older of two checkpoints leaves out.
+/// </remarks>
 /// <param name="OnlyCovered">Whether none goes before a checkpoint covers it, also before there is one.</param>
-public readonly record struct TopicLimits(long MaxMessages = 0, long MaxBytes = 0, long MaxAgeMs = 0, bool OnlyCovered = false)
+public readonly record struct TopicLimits(
+    long MaxMessages = 0,
+    long MaxBytes = 0,
+    long MaxAgeMs = 0,
+    bool OnlyCovered = false
+)
 {
-    public string? Check() => MaxMessages >= 0 && MaxBytes >= 0 && MaxAgeMs is >= 0 and <= CommandCodec.MaxTimeMs
-        ? null
-        : "A topic's limits must be 0 (none) or more: messages, bytes, and an age in milliseconds.";
+    public string? Check() =>
+        MaxMessages >= 0 && MaxBytes >= 0 && MaxAgeMs is >= 0 and <= CommandCodec.MaxTimeMs
+            ? null
+            : "A topic's limits must be 0 (none) or more: messages, bytes, and an age in milliseconds.";
 }

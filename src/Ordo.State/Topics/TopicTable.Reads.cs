@@ -43,37 +43,61 @@ public sealed partial class TopicTable
 
         var messages = new List<StoredMessage>();
         var next = place.Next;
-        for (long bytes = 0; next < log.Next && messages.Count < Math.Min(limit, PageMessages) && bytes < PageBytes; next++)
+        for (
+            long bytes = 0;
+            next < log.Next && messages.Count < Math.Min(limit, PageMessages) && bytes < PageBytes;
+            next++
+        )
         {
             var record = log[next];
             bytes += record.Length;
             messages.Add(StoredMessage.Of(record, topic.Skipped.Contains(next)));
         }
 
-        return new TopicPage(TopicPageKind.Messages, topic.Row.Id, messages) { Next = new TopicPlace(topic.Row.Id, next) };
+        return new TopicPage(TopicPageKind.Messages, topic.Row.Id, messages)
+        {
+            Next = new TopicPlace(topic.Row.Id, next),
+        };
     }
 
     /// <summary>The newest checkpoint, or that of an offset; null when there is none.</summary>
     public TopicCheckpoint? FindCheckpoint(string name, long offset = 0) =>
-        _topics.TryGet(name, out var topic) && topic.Checkpoints.FindLast(each => offset == 0 || each.Offset == offset) is { } found
+        _topics.TryGet(name, out var topic)
+        && topic.Checkpoints.FindLast(each => offset == 0 || each.Offset == offset) is { } found
             ? new TopicCheckpoint(topic.Row.Id, found.Offset, [.. found.Parts])
             : null;
 
     public TopicView? Find(string name) => _topics.TryGet(name, out var topic) ? Shown(topic) : null;
 
-    /// <summary>Up to <paramref name="limit"/> topics whose names come after <paramref name="after"/>, in ordinal order.</summary>
-    public IReadOnlyList<TopicView> List(string after, int limit) => [.. _topics.After(after).Take(limit).Select(Shown)];
+    /// <summary>
+    /// Up to <paramref name="limit"/> topics whose names come after <paramref name="after"/>, in ordinal order.
+    /// </summary>
+    public IReadOnlyList<TopicView> List(string after, int limit) =>
+        [.. _topics.After(after).Take(limit).Select(Shown)];
 
-    private static TopicView Shown(Topic topic) => new(
-        topic.Row.Name, topic.Row.Id, topic.Messages.First, topic.Last, topic.Bytes, topic.Row.Limits,
-        topic.Checkpoints.Count > 0 ? topic.Checkpoints[^1].Offset : 0, new SortedDictionary<string, long>(topic.Readers, StringComparer.Ordinal));
+    private static TopicView Shown(Topic topic) =>
+        new(
+            topic.Row.Name,
+            topic.Row.Id,
+            topic.Messages.First,
+            topic.Last,
+            topic.Bytes,
+            topic.Row.Limits,
+            topic.Checkpoints.Count > 0 ? topic.Checkpoints[^1].Offset : 0,
+            new SortedDictionary<string, long>(topic.Readers, StringComparer.Ordinal)
+        );
 
     bool IStateFeature.TryFindAnswer(Command command, ulong digest, long timeMs, out CommandResult result)
     {
         result = default;
         Span<byte> bytes = stackalloc byte[RequestKey.MaxLength];
-        if (command is not PublishCommand { Key: { } key } publish || !_topics.TryGet(publish.Topic, out var topic) || topic.Keys is not { } keys
-            || !keys.TryFind(bytes[..Encoding.ASCII.GetBytes(key, bytes)], timeMs, out var known) || known.Read().Request.Packed != digest)
+        if (
+            command is not PublishCommand { Key: { } key } publish
+            || !_topics.TryGet(publish.Topic, out var topic)
+            || topic.Keys is not { } keys
+            || !keys.TryFind(bytes[..Encoding.ASCII.GetBytes(key, bytes)], timeMs, out var known)
+            || known.Read().Request.Packed != digest
+        )
         {
             return false;
         }
@@ -97,21 +121,26 @@ public sealed partial class TopicTable
             return TopicRow.Read(ref fields) is var row && !fields.Failed && TryLoad(row, now.Position);
         }
 
-        return kind < RecordKind.Topic || _lastLoaded is not { } topic ? null : kind switch
-        {
-            RecordKind.Message => TryLoadMessage(topic, record, ref fields),
-            RecordKind.TopicKey => TryLoadKey(topic, record, ref fields),
-            RecordKind.TopicReader => TryLoadReader(topic, ref fields),
-            RecordKind.SkippedMessage => TryLoadSkipped(topic, (long)fields.UInt64()),
-            RecordKind.CheckpointPart => TryLoadPart(topic, record, ref fields),
-            RecordKind.CheckpointSeal => TryLoadSeal(topic, fields.UInt64(), (long)fields.UInt64()),
-            _ => null,
-        };
+        return kind < RecordKind.Topic || _lastLoaded is not { } topic
+            ? null
+            : kind switch
+            {
+                RecordKind.Message => TryLoadMessage(topic, record, ref fields),
+                RecordKind.TopicKey => TryLoadKey(topic, record, ref fields),
+                RecordKind.TopicReader => TryLoadReader(topic, ref fields),
+                RecordKind.SkippedMessage => TryLoadSkipped(topic, (long)fields.UInt64()),
+                RecordKind.CheckpointPart => TryLoadPart(topic, record, ref fields),
+                RecordKind.CheckpointSeal => TryLoadSeal(topic, fields.UInt64(), (long)fields.UInt64()),
+                _ => null,
+            };
     }
 
     private bool TryLoad(TopicRow row, ulong position)
     {
-        var fits = Count < _limits.MaxTopics && row.Id <= position && (_lastLoaded is not { } last || string.CompareOrdinal(last.Row.Name, row.Name) < 0);
+        var fits =
+            Count < _limits.MaxTopics
+            && row.Id <= position
+            && (_lastLoaded is not { } last || string.CompareOrdinal(last.Row.Name, row.Name) < 0);
         if (fits)
         {
             _lastLoaded = Add(row);
@@ -144,7 +173,10 @@ public sealed partial class TopicTable
     private bool TryLoadKey(Topic topic, ReadOnlySpan<byte> record, ref ByteReader fields)
     {
         fields.Raw(fields.Remaining);
-        var fits = KeyRecord.TryRead(record, out var key) && !_keys.IsFull && (topic.Keys is not { Count: > 0 } keys || keys.LastExpiryMs <= key.ExpiresMs);
+        var fits =
+            KeyRecord.TryRead(record, out var key)
+            && !_keys.IsFull
+            && (topic.Keys is not { Count: > 0 } keys || keys.LastExpiryMs <= key.ExpiresMs);
         if (fits)
         {
             _keys.Add(topic.KeysForWriting(), key);
@@ -156,7 +188,8 @@ public sealed partial class TopicTable
     private bool TryLoadReader(Topic topic, ref ByteReader fields)
     {
         var (name, next) = (fields.Text(), (long)fields.UInt64());
-        var fits = !fields.Failed && TopicRules.CheckReader(name) is null && next > 0 && topic.Readers.TryAdd(name, next);
+        var fits =
+            !fields.Failed && TopicRules.CheckReader(name) is null && next > 0 && topic.Readers.TryAdd(name, next);
         if (fits)
         {
             Add(topic, HashOf(topic, name, next));
@@ -180,7 +213,10 @@ public sealed partial class TopicTable
     {
         var (upload, part) = (fields.UInt64(), fields.UInt32());
         fields.Raw(fields.Remaining);
-        var fits = !fields.Failed && part == (topic.Upload?.Records.Count ?? 0) && (topic.Upload is not { } coming || coming.Upload == upload);
+        var fits =
+            !fields.Failed
+            && part == (topic.Upload?.Records.Count ?? 0)
+            && (topic.Upload is not { } coming || coming.Upload == upload);
         if (fits)
         {
             AddPart(topic, upload, record.ToArray());
@@ -191,8 +227,13 @@ public sealed partial class TopicTable
 
     private bool TryLoadSeal(Topic topic, ulong upload, long offset)
     {
-        var fits = topic.Upload is { } coming && coming.Upload == upload && offset > 0 && offset <= topic.Last
-            && topic.Checkpoints.Count < 2 && (topic.Checkpoints.Count == 0 || topic.Checkpoints[^1].Offset < offset);
+        var fits =
+            topic.Upload is { } coming
+            && coming.Upload == upload
+            && offset > 0
+            && offset <= topic.Last
+            && topic.Checkpoints.Count < 2
+            && (topic.Checkpoints.Count == 0 || topic.Checkpoints[^1].Offset < offset);
         if (fits)
         {
             Seal(topic, topic.Upload!, offset);

@@ -28,7 +28,11 @@ public sealed partial class TopicTable : IStateFeature
 
     void IStateFeature.Sweep(long timeMs)
     {
-        for (var left = _limits.MessagesSweptPerCommand; left > 0 && _aging.Count > 0 && _aging.Min.TimeMs <= timeMs; left--)
+        for (
+            var left = _limits.MessagesSweptPerCommand;
+            left > 0 && _aging.Count > 0 && _aging.Min.TimeMs <= timeMs;
+            left--
+        )
         {
             _topics.TryGet(_aging.Min.Name, out var topic);
             LetGo(topic!, 1);
@@ -50,17 +54,23 @@ public sealed partial class TopicTable : IStateFeature
             return Set(request, now);
         }
 
-        return _topics.Find(request.Name) is not { } topic || (request.Id != 0 && request.Id != topic.Row.Id) ? CommandResult.Of(CommandStatus.NotFound) : CommandResult.Of(command.Kind switch
-        {
-            CommandKind.RemoveTopic => Remove(topic),
-            CommandKind.MoveReader => Move(topic, request),
-            CommandKind.SkipMessage => Skip(topic, request.Offset),
-            CommandKind.CheckpointPart => AddPart(topic, request, taken.TopicRoom),
-            _ => Seal(topic, request, now.TimeMs),
-        });
+        return _topics.Find(request.Name) is not { } topic || (request.Id != 0 && request.Id != topic.Row.Id)
+            ? CommandResult.Of(CommandStatus.NotFound)
+            : CommandResult.Of(
+                command.Kind switch
+                {
+                    CommandKind.RemoveTopic => Remove(topic),
+                    CommandKind.MoveReader => Move(topic, request),
+                    CommandKind.SkipMessage => Skip(topic, request.Offset),
+                    CommandKind.CheckpointPart => AddPart(topic, request, taken.TopicRoom),
+                    _ => Seal(topic, request, now.TimeMs),
+                }
+            );
     }
 
-    /// <summary>Gives each topic another id, from this one on: who followed it before a restore hears that its history is gone.</summary>
+    /// <summary>
+    /// Gives each topic another id, from this one on: who followed it before a restore hears that its history is gone.
+    /// </summary>
     internal void Renew(ulong id)
     {
         foreach (var topic in _topics.After(""))
@@ -77,7 +87,10 @@ public sealed partial class TopicTable : IStateFeature
         {
             return known.Read().Request.Packed == digest
                 ? GivenBefore(known, request.Count)
-                : CommandResult.Of(CommandStatus.KeyReused) with { KeyExpiresMs = known.ExpiresMs };
+                : CommandResult.Of(CommandStatus.KeyReused) with
+                {
+                    KeyExpiresMs = known.ExpiresMs,
+                };
         }
 
         if (topic is null && !request.Flag)
@@ -104,7 +117,14 @@ public sealed partial class TopicTable : IStateFeature
             LetGo(topic, excess); // Otherwise the first message is the one that it was.
         }
 
-        return new CommandResult { Status = CommandStatus.Ok, First = first, Last = topic.Last, Step = 1, KeyExpiresMs = Keep(topic, request.Key, digest, first, now.TimeMs) };
+        return new CommandResult
+        {
+            Status = CommandStatus.Ok,
+            First = first,
+            Last = topic.Last,
+            Step = 1,
+            KeyExpiresMs = Keep(topic, request.Key, digest, first, now.TimeMs),
+        };
     }
 
     private void Append(Topic topic, in TopicRequest request, long clockMs, long timeMs)
@@ -124,7 +144,9 @@ public sealed partial class TopicTable : IStateFeature
         _changed.Add(topic.Row.Name);
     }
 
-    /// <summary>Creates a topic, finds it created just so, or gives it other limits, which may let messages go at once.</summary>
+    /// <summary>
+    /// Creates a topic, finds it created just so, or gives it other limits, which may let messages go at once.
+    /// </summary>
     private CommandResult Set(in TopicRequest request, Moment now)
     {
         if (_topics.Find(request.Name) is not { } topic)
@@ -140,7 +162,10 @@ public sealed partial class TopicTable : IStateFeature
 
         if (!request.Flag)
         {
-            return CommandResult.Of(topic.Row.Limits == request.Limits ? CommandStatus.Ok : CommandStatus.Differs) with { Existed = true };
+            return CommandResult.Of(topic.Row.Limits == request.Limits ? CommandStatus.Ok : CommandStatus.Differs) with
+            {
+                Existed = true,
+            };
         }
 
         _content.Replace(ref topic.Row, topic.Row with { Limits = request.Limits });
@@ -173,7 +198,9 @@ public sealed partial class TopicTable : IStateFeature
     {
         var name = Encoding.ASCII.GetString(request.Reader);
         var isKnown = topic.Readers.TryGetValue(name, out var next);
-        if (!isKnown && (request.Offset == 0 || _topics.All.Sum(static each => each.Readers.Count) >= _limits.MaxTopics))
+        if (
+            !isKnown && (request.Offset == 0 || _topics.All.Sum(static each => each.Readers.Count) >= _limits.MaxTopics)
+        )
         {
             return request.Offset == 0 ? CommandStatus.NoMessage : CommandStatus.TopicsFull;
         }
@@ -230,8 +257,10 @@ public sealed partial class TopicTable : IStateFeature
         var bytes = Checkpoint.HeadBytes + request.Content.Length;
         var freed = coming is null && topic.Upload is { } before ? before.Bytes : 0;
         var reserve = room / 4; // For checkpoints alone: one lets messages go, and must find room when they have taken all of it.
-        if ((coming?.Bytes ?? 0) + bytes > TopicRules.MaxCheckpointBytes + TopicRules.MaxPartBytes
-            || !(MakeRoom(topic, bytes - freed, room) || MakeRoom(topic, bytes - freed, room + reserve)))
+        if (
+            (coming?.Bytes ?? 0) + bytes > TopicRules.MaxCheckpointBytes + TopicRules.MaxPartBytes
+            || !(MakeRoom(topic, bytes - freed, room) || MakeRoom(topic, bytes - freed, room + reserve))
+        )
         {
             return CommandStatus.TopicsFull;
         }
@@ -306,7 +335,9 @@ public sealed partial class TopicTable : IStateFeature
         }
     }
 
-    /// <summary>How many of the first messages the topic's limits let go when so much is added; the newest one stays.</summary>
+    /// <summary>
+    /// How many of the first messages the topic's limits let go when so much is added; the newest one stays.
+    /// </summary>
     private static (int Messages, long Bytes) Excess(Topic topic, int added, long addedBytes, long timeMs)
     {
         var (log, limits) = (topic.Messages, topic.Row.Limits);
@@ -320,7 +351,12 @@ public sealed partial class TopicTable : IStateFeature
         {
             var record = log[log.First + count].Span;
             var left = log.Count - count + added;
-            var isTooMuch = left > 1 && ((limits.MaxMessages > 0 && left > limits.MaxMessages) || (limits.MaxBytes > 0 && log.Bytes - bytes + addedBytes > limits.MaxBytes));
+            var isTooMuch =
+                left > 1
+                && (
+                    (limits.MaxMessages > 0 && left > limits.MaxMessages)
+                    || (limits.MaxBytes > 0 && log.Bytes - bytes + addedBytes > limits.MaxBytes)
+                );
             if (!isTooMuch && (limits.MaxAgeMs == 0 || StoredMessage.TimeOf(record) + limits.MaxAgeMs > timeMs))
             {
                 break;
@@ -346,12 +382,17 @@ public sealed partial class TopicTable : IStateFeature
         return MakeRoom(topic, request.Content.Length + (request.Count * StoredMessage.MaxHeadBytes) - freed, room);
     }
 
-    /// <summary>Sees that there is room for more bytes. For it messages go that a checkpoint covers, those of this topic first.</summary>
+    /// <summary>
+    /// Sees that there is room for more bytes. For it messages go that a checkpoint covers, those of this topic first.
+    /// </summary>
     private bool MakeRoom(Topic? topic, long bytes, long room)
     {
         while (Bytes + bytes > room && _covered.Min is { } first)
         {
-            _topics.TryGet(topic is not null && _covered.Contains(topic.Row.Name) ? topic.Row.Name : first, out var next);
+            _topics.TryGet(
+                topic is not null && _covered.Contains(topic.Row.Name) ? topic.Row.Name : first,
+                out var next
+            );
             LetGo(next!, 1);
         }
 
@@ -382,13 +423,18 @@ public sealed partial class TopicTable : IStateFeature
         Schedule(topic);
     }
 
-    /// <summary>Notes when the first message of a topic goes by its age, if one does, and whether it may go to make room.</summary>
+    /// <summary>
+    /// Notes when the first message of a topic goes by its age, if one does, and whether it may go to make room.
+    /// </summary>
     private void Schedule(Topic topic)
     {
         var (log, maxAgeMs) = (topic.Messages, topic.Row.Limits.MaxAgeMs);
         var mayGo = log.Count > 0 && log.First <= topic.MayGoUpTo;
         _ = mayGo && topic.Checkpoints.Count > 0 ? _covered.Add(topic.Row.Name) : _covered.Remove(topic.Row.Name);
-        Due? due = mayGo && maxAgeMs > 0 ? new Due(StoredMessage.TimeOf(log[log.First].Span) + maxAgeMs, topic.Row.Name) : null;
+        Due? due =
+            mayGo && maxAgeMs > 0
+                ? new Due(StoredMessage.TimeOf(log[log.First].Span) + maxAgeMs, topic.Row.Name)
+                : null;
         if (due == topic.Due)
         {
             return;
@@ -438,14 +484,25 @@ public sealed partial class TopicTable : IStateFeature
         }
 
         var expiresMs = timeMs + RequestKey.DefaultRetentionMs;
-        _keys.Add(topic.KeysForWriting(), KeyRecord.Create(_scratch, RecordKind.TopicKey, key, new KeyedRequest(digest), first, expiresMs));
+        _keys.Add(
+            topic.KeysForWriting(),
+            KeyRecord.Create(_scratch, RecordKind.TopicKey, key, new KeyedRequest(digest), first, expiresMs)
+        );
         return expiresMs;
     }
 
     private static CommandResult GivenBefore(KeyRecord known, int count)
     {
         var (_, first, expiresMs) = known.Read();
-        return new CommandResult { Status = CommandStatus.Ok, First = first, Last = first + count - 1, Step = 1, KeyExpiresMs = expiresMs, KeyRepeated = true };
+        return new CommandResult
+        {
+            Status = CommandStatus.Ok,
+            First = first,
+            Last = first + count - 1,
+            Step = 1,
+            KeyExpiresMs = expiresMs,
+            KeyRepeated = true,
+        };
     }
 
     private ulong HashOf(Topic topic, string reader, long next)

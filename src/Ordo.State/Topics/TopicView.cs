@@ -8,9 +8,19 @@ namespace Ordo.State;
 /// <param name="First">The offset of the first message that is kept; one behind the last when there is none.</param>
 /// <param name="Last">The offset given last; 0 when none was.</param>
 /// <param name="Bytes">What it takes of the room of all topics.</param>
-/// <param name="Checkpoint">The offset up to which the newest checkpoint stands for all messages; 0 when there is none.</param>
+/// <param name="Checkpoint">
+/// The offset up to which the newest checkpoint stands for all messages; 0 when there is none.
+/// </param>
 public sealed record TopicView(
-    string Name, ulong Id, long First, long Last, long Bytes, TopicLimits Limits, long Checkpoint, IReadOnlyDictionary<string, long> Readers);
+    string Name,
+    ulong Id,
+    long First,
+    long Last,
+    long Bytes,
+    TopicLimits Limits,
+    long Checkpoint,
+    IReadOnlyDictionary<string, long> Readers
+);
 
 /// <summary>Where a reader goes on (PROMISES 19).</summary>
 /// <param name="Topic">The topic that the offset belongs to; 0 for whichever has the name.</param>
@@ -20,7 +30,9 @@ public readonly record struct TopicPlace(ulong Topic, long Next);
 /// <summary>What a read of a topic found: messages in a row, or why there are none.</summary>
 public sealed record TopicPage(TopicPageKind Kind, ulong Topic, IReadOnlyList<StoredMessage> Messages)
 {
-    /// <summary>Where to go on. When the history is gone: behind the newest checkpoint, or at the first message that is kept.</summary>
+    /// <summary>
+    /// Where to go on. When the history is gone: behind the newest checkpoint, or at the first message that is kept.
+    /// </summary>
     public TopicPlace Next { get; init; }
 
     /// <summary>When the history is gone: the offset of the newest checkpoint; 0 when there is none.</summary>

@@ -77,10 +77,29 @@ internal sealed class TopicsImage(List<TopicsImage.Row> rows) : IImagePart
 
     /// <summary>One topic; the checkpoint that is not sealed comes last.</summary>
     internal sealed record Row(
-        TopicRow Topic, ulong Seed, RecordLog.Range Messages, KeyQueue.Range Keys, KeyValuePair<string, long>[] Readers, long[] Skipped, (Checkpoint, byte[][])[] Checkpoints)
+        TopicRow Topic,
+        ulong Seed,
+        RecordLog.Range Messages,
+        KeyQueue.Range Keys,
+        KeyValuePair<string, long>[] Readers,
+        long[] Skipped,
+        (Checkpoint, byte[][])[] Checkpoints
+    )
     {
-        public static Row Of(Topic topic) => new(
-            topic.Row, topic.Seed, topic.Messages.Capture(), topic.Keys?.Capture() ?? default, [.. topic.Readers], [.. topic.Skipped],
-            [.. topic.Checkpoints.Append(topic.Upload).OfType<Checkpoint>().Select(each => (each, each.Records.ToArray()))]);
+        public static Row Of(Topic topic) =>
+            new(
+                topic.Row,
+                topic.Seed,
+                topic.Messages.Capture(),
+                topic.Keys?.Capture() ?? default,
+                [.. topic.Readers],
+                [.. topic.Skipped],
+                [
+                    .. topic
+                        .Checkpoints.Append(topic.Upload)
+                        .OfType<Checkpoint>()
+                        .Select(each => (each, each.Records.ToArray())),
+                ]
+            );
     }
 }

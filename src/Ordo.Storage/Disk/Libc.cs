@@ -3,7 +3,9 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Ordo.Storage;
 
-/// <summary>The calls of Linux that the framework does not offer: it knows neither fdatasync nor the flush of a directory.</summary>
+/// <summary>
+/// The calls of Linux that the framework does not offer: it knows neither fdatasync nor the flush of a directory.
+/// </summary>
 internal static partial class Libc
 {
     public const int LockExclusive = 2;
@@ -31,7 +33,9 @@ internal static partial class Libc
     [LibraryImport("libc", EntryPoint = "posix_fadvise")]
     public static partial int Advise(SafeFileHandle file, long offset, long length, int advice);
 
-    /// <summary>Opens for reading. The framework's own open refuses directories, and takes a shared lock on files.</summary>
+    /// <summary>
+    /// Opens for reading. The framework's own open refuses directories, and takes a shared lock on files.
+    /// </summary>
     public static SafeFileHandle Open(string path, int flags)
     {
         var descriptor = Open(path, flags, CreatedFileMode);

@@ -12,7 +12,9 @@ public sealed partial class MemoryDisk
     private int _bytesOfFailedWrite;
 
     /// <summary>The flush, of a file or of the directory, that comes after so many further ones fails once.</summary>
-    /// <remarks>Readers see its writes until the next <see cref="Crash"/>, but they are lost; a generator lets a part survive.</remarks>
+    /// <remarks>
+    /// Readers see its writes until the next <see cref="Crash"/>, but they are lost; a generator lets a part survive.
+    /// </remarks>
     public void FailFlush(int after = 0, SeededRandom? survivors = null)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(after);
@@ -20,7 +22,9 @@ public sealed partial class MemoryDisk
         _survivors = survivors;
     }
 
-    /// <summary>The write that comes after <paramref name="after"/> further ones stops after some bytes and fails, once.</summary>
+    /// <summary>
+    /// The write that comes after <paramref name="after"/> further ones stops after some bytes and fails, once.
+    /// </summary>
     public void FailWrite(int after = 0, int keptBytes = 0)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(after);
@@ -28,7 +32,9 @@ public sealed partial class MemoryDisk
         _bytesOfFailedWrite = keptBytes;
     }
 
-    /// <summary>After that many further operations everything fails, until <see cref="Kill"/> or <see cref="Crash"/>.</summary>
+    /// <summary>
+    /// After that many further operations everything fails, until <see cref="Kill"/> or <see cref="Crash"/>.
+    /// </summary>
     public void FailAllAfter(long operations) => _operationsLeft = operations;
 
     /// <summary>Turns bits of one byte over, as a bad medium does.</summary>
@@ -53,7 +59,9 @@ public sealed partial class MemoryDisk
         }
     }
 
-    /// <summary>Another disk with what readers see now, as a backup or a snapshot of a virtual machine holds it.</summary>
+    /// <summary>
+    /// Another disk with what readers see now, as a backup or a snapshot of a virtual machine holds it.
+    /// </summary>
     public MemoryDisk Copy()
     {
         lock (_gate)

@@ -3,8 +3,9 @@ using Ordo.Machine;
 namespace Ordo.Storage;
 
 /// <summary>A deterministic disk in memory, with faults on request. Its calls may come from several threads.</summary>
-/// <remarks><see cref="Kill"/> ends the process that uses it; <see cref="Crash"/> ends the machine: each unflushed write is dropped, kept,
-/// or torn into 512-byte sectors of which any may be kept, and each unflushed change of a name is kept or undone on its own.</remarks>
+/// <remarks><see cref="Kill"/> ends the process that uses it; <see cref="Crash"/> ends the machine: each unflushed
+/// write is dropped, kept, or torn into 512-byte sectors of which any may be kept, and each unflushed change of a name
+/// is kept or undone on its own.</remarks>
 public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDisk
 {
     private readonly Lock _gate = new();
@@ -14,7 +15,9 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     private SortedDictionary<string, MemoryFile> _durableNames = new(StringComparer.Ordinal);
     private int _life;
 
-    /// <summary>The size of the disk in bytes. It may be set below what is in use: then nothing grows until enough is deleted.</summary>
+    /// <summary>
+    /// The size of the disk in bytes. It may be set below what is in use: then nothing grows until enough is deleted.
+    /// </summary>
     public long CapacityBytes { get; set; } = capacityBytes;
 
     public long FreeBytes
@@ -111,7 +114,9 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
         }
     }
 
-    /// <summary>Ends the process that uses the disk: locks and open files end, the operating system keeps what was written.</summary>
+    /// <summary>
+    /// Ends the process that uses the disk: locks and open files end, the operating system keeps what was written.
+    /// </summary>
     public void Kill()
     {
         lock (_gate)
@@ -122,7 +127,9 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
         }
     }
 
-    /// <summary>Ends the machine: as <see cref="Kill"/>, and what was not flushed survives as the generator decides.</summary>
+    /// <summary>
+    /// Ends the machine: as <see cref="Kill"/>, and what was not flushed survives as the generator decides.
+    /// </summary>
     public void Crash(SeededRandom random)
     {
         ArgumentNullException.ThrowIfNull(random);
@@ -155,7 +162,9 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     }
 
     private MemoryFile Find(string name) =>
-        _names.TryGetValue(name, out var file) ? file : throw new FileNotFoundException($"'{name}' does not exist.", name);
+        _names.TryGetValue(name, out var file)
+            ? file
+            : throw new FileNotFoundException($"'{name}' does not exist.", name);
 
     private void Change(NameChange change)
     {
@@ -247,13 +256,9 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
             }
         }
 
-        public void Forget(long offset, long length)
-        {
-        }
+        public void Forget(long offset, long length) { }
 
-        public void Dispose()
-        {
-        }
+        public void Dispose() { }
 
         private void CheckAlive()
         {

@@ -2,7 +2,9 @@ using Ordo.Machine;
 
 namespace Ordo.Storage;
 
-/// <summary>A file of a <see cref="MemoryDisk"/>: what readers see, what survives a crash for certain, and what lies between.</summary>
+/// <summary>
+/// A file of a <see cref="MemoryDisk"/>: what readers see, what survives a crash for certain, and what lies between.
+/// </summary>
 internal sealed class MemoryFile
 {
     private const int SectorBytes = 512; // What a disk writes whole or not at all.
@@ -41,7 +43,9 @@ internal sealed class MemoryFile
         _unflushed.Clear();
     }
 
-    /// <summary>A flush that fails, as on Linux: readers still see what was written, but no later flush brings it to the disk.</summary>
+    /// <summary>
+    /// A flush that fails, as on Linux: readers still see what was written, but no later flush brings it to the disk.
+    /// </summary>
     public void FailFlush(SeededRandom? survivors)
     {
         if (survivors is not null)
@@ -97,7 +101,7 @@ internal sealed class MemoryFile
 
     private void Tear(Change change, SeededRandom random)
     {
-        for (var start = 0; start < change.Length;)
+        for (var start = 0; start < change.Length; )
         {
             var toNextSector = SectorBytes - (int)((change.Offset + start) % SectorBytes);
             var end = Math.Min(change.Length, start + toNextSector);

@@ -3,7 +3,9 @@ using Microsoft.Win32.SafeHandles;
 namespace Ordo.Storage;
 
 /// <summary>A directory of the real file system. Its calls may come from several threads.</summary>
-/// <remarks>On Linux it flushes by fdatasync, and directories by fsync; elsewhere names are left to the file system's journal.</remarks>
+/// <remarks>
+/// On Linux it flushes by fdatasync, and directories by fsync; elsewhere names are left to the file system's journal.
+/// </remarks>
 public sealed class PosixDisk : IDisk
 {
     private const FileShare ShareAll = FileShare.ReadWrite | FileShare.Delete;
@@ -28,12 +30,15 @@ public sealed class PosixDisk : IDisk
 
     public IReadOnlyList<string> List()
     {
-        var names = AsIOException(_directory, path => new DirectoryInfo(path).EnumerateFiles().Select(file => file.Name).ToList());
+        var names = AsIOException(_directory, path =>
+            new DirectoryInfo(path).EnumerateFiles().Select(file => file.Name).ToList()
+        );
         names.Sort(StringComparer.Ordinal);
         return names;
     }
 
-    public IDiskFile Create(string name) => new PosixFile(OpenHandle(name, FileMode.CreateNew, FileAccess.ReadWrite), name);
+    public IDiskFile Create(string name) =>
+        new PosixFile(OpenHandle(name, FileMode.CreateNew, FileAccess.ReadWrite), name);
 
     public IDiskFile Open(string name, FileAccess access = FileAccess.ReadWrite) =>
         new PosixFile(OpenHandle(name, FileMode.Open, access), name);
@@ -41,16 +46,28 @@ public sealed class PosixDisk : IDisk
     public void Rename(string from, string to)
     {
         var target = PathOf(to);
-        AsIOException(PathOf(from), path => { File.Move(path, target, overwrite: true); return true; });
+        AsIOException(PathOf(from), path =>
+        {
+            File.Move(path, target, overwrite: true);
+            return true;
+        });
     }
 
-    public void Delete(string name) => AsIOException(PathOf(name), path => { File.Delete(path); return true; });
+    public void Delete(string name) => AsIOException(PathOf(name), path =>
+        {
+            File.Delete(path);
+            return true;
+        });
 
     public void SetAside(string name, string folder)
     {
         var target = Path.Combine(_directory, folder);
         CreateDurably(target);
-        AsIOException(PathOf(name), path => { File.Move(path, Path.Combine(target, name)); return true; });
+        AsIOException(PathOf(name), path =>
+        {
+            File.Move(path, Path.Combine(target, name));
+            return true;
+        });
         FlushDirectory(target);
     }
 
@@ -137,7 +154,8 @@ public sealed class PosixDisk : IDisk
     private SafeFileHandle OpenHandle(string name, FileMode mode, FileAccess access, FileShare share = ShareAll) =>
         AsIOException(PathOf(name), path => File.OpenHandle(path, mode, access, share));
 
-    private string PathOf(string name) => Path.GetFileName(name) == name && name.Length > 0
-        ? Path.Combine(_directory, name)
-        : throw new ArgumentException($"'{name}' is not a plain file name.", nameof(name));
+    private string PathOf(string name) =>
+        Path.GetFileName(name) == name && name.Length > 0
+            ? Path.Combine(_directory, name)
+            : throw new ArgumentException($"'{name}' is not a plain file name.", nameof(name));
 }

@@ -72,5 +72,6 @@ internal sealed class PosixFile(SafeFileHandle handle, string name) : IDiskFile
 
     public void Dispose() => handle.Dispose();
 
-    private static bool IsDiskFull(IOException failure) => failure.HResult is Libc.NoSpace or Libc.QuotaExceeded or WindowsDiskFull;
+    private static bool IsDiskFull(IOException failure) =>
+        failure.HResult is Libc.NoSpace or Libc.QuotaExceeded or WindowsDiskFull;
 }

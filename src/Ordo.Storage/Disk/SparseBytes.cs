@@ -1,6 +1,8 @@
 namespace Ordo.Storage;
 
-/// <summary>The content of a file in memory. Pages that were never written to, or only with zeros, take no memory.</summary>
+/// <summary>
+/// The content of a file in memory. Pages that were never written to, or only with zeros, take no memory.
+/// </summary>
 internal sealed class SparseBytes
 {
     private const int PageBytes = 4096;
@@ -11,7 +13,7 @@ internal sealed class SparseBytes
     public int Read(long offset, Span<byte> buffer)
     {
         var total = (int)Math.Clamp(Length - offset, 0, buffer.Length);
-        for (var done = 0; done < total;)
+        for (var done = 0; done < total; )
         {
             var (page, start) = Locate(offset + done);
             var count = Math.Min(PageBytes - start, total - done);
@@ -34,7 +36,7 @@ internal sealed class SparseBytes
     public void Write(long offset, ReadOnlySpan<byte> source)
     {
         SetLength(Math.Max(Length, offset + source.Length));
-        for (var done = 0; done < source.Length;)
+        for (var done = 0; done < source.Length; )
         {
             var (page, start) = Locate(offset + done);
             var count = Math.Min(PageBytes - start, source.Length - done);

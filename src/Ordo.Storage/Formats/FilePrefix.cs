@@ -3,7 +3,9 @@ using Ordo.Machine;
 
 namespace Ordo.Storage;
 
-/// <summary>The first 16 bytes of every file, in every version to come: an older program tells a newer file from a damaged one.</summary>
+/// <summary>
+/// The first 16 bytes of every file, in every version to come: an older program tells a newer file from a damaged one.
+/// </summary>
 internal sealed record FilePrefix(ulong Magic, uint Version)
 {
     public const int Size = 16;
@@ -23,9 +25,11 @@ internal sealed record FilePrefix(ulong Magic, uint Version)
     /// <exception cref="FormatNewerException">It starts as one of a later version.</exception>
     public bool Check(ReadOnlySpan<byte> header, string file)
     {
-        if (header.Length < Size
+        if (
+            header.Length < Size
             || BinaryPrimitives.ReadUInt64LittleEndian(header) != Magic
-            || BinaryPrimitives.ReadUInt32LittleEndian(header[12..]) != Crc32C.Of(header[..12]))
+            || BinaryPrimitives.ReadUInt32LittleEndian(header[12..]) != Crc32C.Of(header[..12])
+        )
         {
             return false;
         }

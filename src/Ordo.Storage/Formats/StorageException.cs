@@ -1,6 +1,8 @@
 namespace Ordo.Storage;
 
-/// <summary>What was found in a member's directory keeps it from starting. The message is one line and says what to do.</summary>
+/// <summary>
+/// What was found in a member's directory keeps it from starting. The message is one line and says what to do.
+/// </summary>
 public abstract class StorageException : Exception
 {
     private protected StorageException(string file, string message)
@@ -12,7 +14,8 @@ public abstract class StorageException : Exception
 /// <summary>A file holds something else than what was once written and flushed.</summary>
 public abstract class DamagedException : StorageException
 {
-    private const string Advice = "Set the directory aside: if the others go on, 'ordo cluster replace' brings this member back, and if not, see docs/OPERATIONS.md.";
+    private const string Advice =
+        "Set the directory aside: if the others go on, 'ordo cluster replace' brings this member back, and if not, see docs/OPERATIONS.md.";
 
     private protected DamagedException(string file, long offset, string what)
         : base(file, $"'{file}' is damaged at offset {offset}: {what}. {Advice}")
@@ -29,8 +32,7 @@ public abstract class DamagedException : StorageException
 }
 
 /// <summary>The log is damaged before its end. A torn tail is none: that is cut in silence.</summary>
-public sealed class LogDamagedException(string file, long offset, string what)
-    : DamagedException(file, offset, what);
+public sealed class LogDamagedException(string file, long offset, string what) : DamagedException(file, offset, what);
 
 /// <summary>A snapshot is damaged.</summary>
 public sealed class SnapshotDamagedException(string file, long offset, string what)
@@ -42,7 +44,10 @@ public sealed class SmallFileDamagedException(string file, long offset, string w
 
 /// <summary>A file was written by a later version of the program.</summary>
 public sealed class FormatNewerException(string file, uint found, uint newest)
-    : StorageException(file, $"'{file}' has format {found}, this program knows up to {newest}: start a newer ordo on this directory.")
+    : StorageException(
+        file,
+        $"'{file}' has format {found}, this program knows up to {newest}: start a newer ordo on this directory."
+    )
 {
     public uint Found { get; } = found;
 
@@ -51,7 +56,10 @@ public sealed class FormatNewerException(string file, uint found, uint newest)
 
 /// <summary>A file belongs to another member, or to another cluster.</summary>
 public sealed class WrongIdentityException(string file, LogIdentity found, LogIdentity expected)
-    : StorageException(file, $"'{file}' belongs to {found}, not to {expected}: start with the directory of this member.")
+    : StorageException(
+        file,
+        $"'{file}' belongs to {found}, not to {expected}: start with the directory of this member."
+    )
 {
     public LogIdentity Found { get; } = found;
 
@@ -61,4 +69,6 @@ public sealed class WrongIdentityException(string file, LogIdentity found, LogId
 /// <summary>Somebody else works in the directory.</summary>
 public sealed class DirectoryLockedException(string directory)
     : StorageException(
-        directory, $"'{directory}' is in use by another member or process: stop that one first, or choose another directory.");
+        directory,
+        $"'{directory}' is in use by another member or process: stop that one first, or choose another directory."
+    );

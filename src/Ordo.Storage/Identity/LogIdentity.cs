@@ -3,10 +3,14 @@ using Ordo.Machine;
 
 namespace Ordo.Storage;
 
-/// <summary>To whom a file belongs: one member of one cluster. It stands in every log segment and every snapshot.</summary>
+/// <summary>
+/// To whom a file belongs: one member of one cluster. It stands in every log segment and every snapshot.
+/// </summary>
 public readonly record struct LogIdentity(Guid Cluster, MemberId Member)
 {
-    /// <summary>The encoded length: 16 bytes of cluster id as its text shows them, 4 bytes of member number, little-endian.</summary>
+    /// <summary>
+    /// The encoded length: 16 bytes of cluster id as its text shows them, 4 bytes of member number, little-endian.
+    /// </summary>
     internal const int Size = 20;
 
     public override string ToString() => $"member {Member} of cluster {Cluster}";

@@ -3,7 +3,9 @@ using Ordo.Machine;
 
 namespace Ordo.Storage;
 
-/// <summary>A little file that is replaced as a whole: a crash leaves the old content or the new one, never a mixture.</summary>
+/// <summary>
+/// A little file that is replaced as a whole: a crash leaves the old content or the new one, never a mixture.
+/// </summary>
 public static class SmallFile
 {
     /// <summary>The most that such a file may hold: a few pages, read into memory without a thought.</summary>
@@ -51,9 +53,12 @@ public static class SmallFile
             throw new SmallFileDamagedException(name, 0, "it does not start as such a file does");
         }
 
-        if (read < HeaderSize || read != file.Length
+        if (
+            read < HeaderSize
+            || read != file.Length
             || BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(FilePrefix.Size)) != read - HeaderSize
-            || BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(FilePrefix.Size + 4)) != Checksum(bytes))
+            || BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(FilePrefix.Size + 4)) != Checksum(bytes)
+        )
         {
             throw new SmallFileDamagedException(name, FilePrefix.Size, "length or checksum do not fit the content");
         }
@@ -65,7 +70,9 @@ public static class SmallFile
         Crc32C.Of(file[HeaderSize..], Crc32C.Of(file.Slice(FilePrefix.Size, 4)));
 }
 
-/// <summary>The names of files that are still being written. One that is found at start was never finished and is removed.</summary>
+/// <summary>
+/// The names of files that are still being written. One that is found at start was never finished and is removed.
+/// </summary>
 internal static class TemporaryFile
 {
     private const string Suffix = ".tmp";

@@ -1,12 +1,14 @@
 namespace Ordo.Storage;
 
 /// <summary>Reads a log without touching it: no lock, no cut.</summary>
-/// <remarks>Of a running member it may see the newest record half written, or miss a segment that is released meanwhile.</remarks>
+/// <remarks>
+/// Of a running member it may see the newest record half written, or miss a segment that is released meanwhile.
+/// </remarks>
 public static class LogDump
 {
     /// <summary>All segments and records from the oldest on; nothing at all for a directory without a log.</summary>
-    /// <remarks>The last is a <see cref="LogEndItem"/>, or a <see cref="LogProblemItem"/> where the log cannot be trusted
-    /// further.</remarks>
+    /// <remarks>The last is a <see cref="LogEndItem"/>, or a <see cref="LogProblemItem"/> where the log cannot be
+    /// trusted further.</remarks>
     public static IEnumerable<LogItem> Read(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);

@@ -1,8 +1,10 @@
 namespace Ordo.Storage;
 
-/// <summary>Reads a log from its oldest segment to its end, and decides what is a torn tail and what is damage.</summary>
-/// <remarks>At most one record is unflushed at any time, so whatever is not whole and has something valid behind it, or lies below the
-/// first record of a later segment, was flushed once and is damaged.</remarks>
+/// <summary>
+/// Reads a log from its oldest segment to its end, and decides what is a torn tail and what is damage.
+/// </summary>
+/// <remarks>At most one record is unflushed at any time, so whatever is not whole and has something valid behind it, or
+/// lies below the first record of a later segment, was flushed once and is damaged.</remarks>
 internal sealed class LogWalk
 {
     private readonly IDisk _disk;
@@ -33,7 +35,13 @@ internal sealed class LogWalk
         for (var i = 0; i < _segments.Count; i++)
         {
             var (file, header) = _segments[i];
-            yield return new SegmentItem(file, header.Identity, header.Generation, header.FirstRecord, header.SegmentBytes);
+            yield return new SegmentItem(
+                file,
+                header.Identity,
+                header.Generation,
+                header.FirstRecord,
+                header.SegmentBytes
+            );
             Load(_segments[i]);
             var offset = SegmentHeader.Size;
             while (TryReadRecord(header, offset, number, out var record))
@@ -60,7 +68,10 @@ internal sealed class LogWalk
         if (number < next.Header.FirstRecord)
         {
             throw new LogDamagedException(
-                segment.File, offset, $"record {number} is missing, and '{next.File}' goes on with record {next.Header.FirstRecord}");
+                segment.File,
+                offset,
+                $"record {number} is missing, and '{next.File}' goes on with record {next.Header.FirstRecord}"
+            );
         }
 
         if (number > next.Header.FirstRecord)
@@ -68,7 +79,8 @@ internal sealed class LogWalk
             throw new LogDamagedException(
                 next.File,
                 SegmentHeader.FirstRecordOffset,
-                $"it starts with record {next.Header.FirstRecord}, record {number} should come next");
+                $"it starts with record {next.Header.FirstRecord}, record {number} should come next"
+            );
         }
     }
 
@@ -78,12 +90,19 @@ internal sealed class LogWalk
         var seed = segment.Header.ChecksumSeed;
         var begun = RecordHeader.TryRead(bytes, offset, seed, out var torn) && torn.Number == number;
         var used = bytes[offset..].LastIndexOfAnyExcept((byte)0) + 1;
-        for (var at = begun ? offset + RecordHeader.Alignment : offset; at < offset + used; at += RecordHeader.Alignment)
+        for (
+            var at = begun ? offset + RecordHeader.Alignment : offset;
+            at < offset + used;
+            at += RecordHeader.Alignment
+        )
         {
             if (RecordHeader.TryRead(bytes, at, seed, out var later))
             {
                 throw new LogDamagedException(
-                    segment.File, offset, $"record {number} is not whole, yet record {later.Number} follows at offset {at}");
+                    segment.File,
+                    offset,
+                    $"record {number} is not whole, yet record {later.Number} follows at offset {at}"
+                );
             }
         }
 
@@ -118,7 +137,10 @@ internal sealed class LogWalk
     {
         foreach (var file in _disk.List())
         {
-            if (SegmentName.IsSegment(file, out var generation) && ReadHeader(file, generation, ref expected) is { } problem)
+            if (
+                SegmentName.IsSegment(file, out var generation)
+                && ReadHeader(file, generation, ref expected) is { } problem
+            )
             {
                 return problem;
             }
@@ -155,7 +177,11 @@ internal sealed class LogWalk
 
         if (_segments.Count > 0 && generation != _segments[^1].Header.Generation + 1)
         {
-            return new LogDamagedException(file, 0, $"the segment before it, '{SegmentName.OfSegment(generation - 1)}', is missing");
+            return new LogDamagedException(
+                file,
+                0,
+                $"the segment before it, '{SegmentName.OfSegment(generation - 1)}', is missing"
+            );
         }
 
         _segments.Add(new Segment(file, header));

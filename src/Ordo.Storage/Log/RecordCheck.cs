@@ -19,7 +19,9 @@ internal sealed class RecordCheck(string file, SegmentHeader segment)
 
     public bool IsWithin => _left >= 0;
 
-    /// <summary>Takes the bytes from <see cref="Offset"/> on, as far as they belong to records before <paramref name="end"/>.</summary>
+    /// <summary>
+    /// Takes the bytes from <see cref="Offset"/> on, as far as they belong to records before <paramref name="end"/>.
+    /// </summary>
     public void Take(ReadOnlySpan<byte> bytes, ulong end)
     {
         if (bytes.Length < (IsWithin ? 1 : RecordHeader.Size))
@@ -52,7 +54,10 @@ internal sealed class RecordCheck(string file, SegmentHeader segment)
     private void Begin(ReadOnlySpan<byte> bytes)
     {
         _start = Offset;
-        if (!RecordHeader.TryRead(bytes, Offset, segment.SegmentBytes - Offset, _seed, out _record) || _record.Number != Next)
+        if (
+            !RecordHeader.TryRead(bytes, Offset, segment.SegmentBytes - Offset, _seed, out _record)
+            || _record.Number != Next
+        )
         {
             throw NotWhole();
         }

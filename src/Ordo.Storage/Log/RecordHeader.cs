@@ -4,8 +4,9 @@ using Ordo.Machine;
 namespace Ordo.Storage;
 
 /// <summary>The head of a record, valid at one place of one use of one segment only.</summary>
-/// <remarks>Its checksum starts from cluster, member and generation and covers the offset: neither what an earlier use left nor bytes of a
-/// payload can pass for it. So a valid later header shows that everything before it was flushed once.</remarks>
+/// <remarks>Its checksum starts from cluster, member and generation and covers the offset: neither what an earlier use
+/// left nor bytes of a payload can pass for it. So a valid later header shows that everything before it was flushed
+/// once.</remarks>
 /// <param name="Number">The number of the record, one more than that of the record before, from 1.</param>
 /// <param name="Mark">The number of the newest record that was flushed before this one was written.</param>
 internal readonly record struct RecordHeader(int PayloadBytes, uint PayloadChecksum, ulong Number, ulong Mark)
@@ -34,7 +35,13 @@ internal readonly record struct RecordHeader(int PayloadBytes, uint PayloadCheck
         TryRead(segment[Math.Min(offset, segment.Length)..], offset, segment.Length - offset, segmentSeed, out header);
 
     /// <summary>The same from bytes that begin with the header, where so many are left of the segment.</summary>
-    public static bool TryRead(ReadOnlySpan<byte> bytes, int offset, long left, uint segmentSeed, out RecordHeader header)
+    public static bool TryRead(
+        ReadOnlySpan<byte> bytes,
+        int offset,
+        long left,
+        uint segmentSeed,
+        out RecordHeader header
+    )
     {
         header = default;
         if (bytes.Length < Size || left < Size)
@@ -42,8 +49,10 @@ internal readonly record struct RecordHeader(int PayloadBytes, uint PayloadCheck
             return false;
         }
 
-        if (BinaryPrimitives.ReadUInt32LittleEndian(bytes) != Magic
-            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[4..]) != Checksum(bytes, segmentSeed, offset))
+        if (
+            BinaryPrimitives.ReadUInt32LittleEndian(bytes) != Magic
+            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[4..]) != Checksum(bytes, segmentSeed, offset)
+        )
         {
             return false;
         }
@@ -52,9 +61,11 @@ internal readonly record struct RecordHeader(int PayloadBytes, uint PayloadCheck
             BinaryPrimitives.ReadInt32LittleEndian(bytes[8..]),
             BinaryPrimitives.ReadUInt32LittleEndian(bytes[12..]),
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[16..]),
-            BinaryPrimitives.ReadUInt64LittleEndian(bytes[24..]));
+            BinaryPrimitives.ReadUInt64LittleEndian(bytes[24..])
+        );
         return header.Mark < header.Number
-            && header.PayloadBytes >= 0 && header.PayloadBytes <= left - Size
+            && header.PayloadBytes >= 0
+            && header.PayloadBytes <= left - Size
             && header.RecordBytes <= left;
     }
 

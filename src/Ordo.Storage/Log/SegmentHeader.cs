@@ -3,10 +3,22 @@ using Ordo.Machine;
 
 namespace Ordo.Storage;
 
-/// <summary>The head of a segment file. It is durable before the file gets its name, so that a file of that name always has one.</summary>
-/// <remarks>Every record before <paramref name="FirstRecord"/> was flushed before this was written: none of those may be missing.</remarks>
-/// <param name="Generation">The number of this use of a segment file: one more than that of the segment before, never used twice.</param>
-internal readonly record struct SegmentHeader(LogIdentity Identity, ulong Generation, ulong FirstRecord, long SegmentBytes)
+/// <summary>
+/// The head of a segment file. It is durable before the file gets its name, so that a file of that name always has one.
+/// </summary>
+/// <remarks>
+/// Every record before <paramref name="FirstRecord"/> was flushed before this was written: none of those may be
+/// missing.
+/// </remarks>
+/// <param name="Generation">
+/// The number of this use of a segment file: one more than that of the segment before, never used twice.
+/// </param>
+internal readonly record struct SegmentHeader(
+    LogIdentity Identity,
+    ulong Generation,
+    ulong FirstRecord,
+    long SegmentBytes
+)
 {
     /// <summary>The encoded length, and the offset of the first record.</summary>
     public const int Size = 64;
@@ -42,8 +54,11 @@ internal readonly record struct SegmentHeader(LogIdentity Identity, ulong Genera
     public static bool TryRead(ReadOnlySpan<byte> bytes, string file, out SegmentHeader header)
     {
         header = default;
-        if (!FilePrefix.Segment.Check(bytes, file) || bytes.Length < Size
-            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumOffset..]) != Checksum(bytes))
+        if (
+            !FilePrefix.Segment.Check(bytes, file)
+            || bytes.Length < Size
+            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumOffset..]) != Checksum(bytes)
+        )
         {
             return false;
         }
@@ -52,7 +67,8 @@ internal readonly record struct SegmentHeader(LogIdentity Identity, ulong Genera
             LogIdentity.Read(bytes[IdentityOffset..]),
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[GenerationOffset..]),
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[FirstRecordOffset..]),
-            BinaryPrimitives.ReadInt64LittleEndian(bytes[(FirstRecordOffset + 8)..]));
+            BinaryPrimitives.ReadInt64LittleEndian(bytes[(FirstRecordOffset + 8)..])
+        );
         return header.FirstRecord > 0 && header.SegmentBytes is >= Size and <= WalOptions.MaxSegmentBytes;
     }
 

@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace Ordo.Storage;
 
-/// <summary>Log files: <c>wal-GENERATION.log</c> in use, <c>spare-NUMBER.log</c> kept for later; 16 hexadecimal digits each.</summary>
+/// <summary>
+/// Log files: <c>wal-GENERATION.log</c> in use, <c>spare-NUMBER.log</c> kept for later; 16 hexadecimal digits each.
+/// </summary>
 internal static class SegmentName
 {
     private const string SegmentPrefix = "wal-";
@@ -23,7 +25,12 @@ internal static class SegmentName
         return name.Length == prefix.Length + 16 + Suffix.Length
             && name.StartsWith(prefix, StringComparison.Ordinal)
             && name.EndsWith(Suffix, StringComparison.Ordinal)
-            && ulong.TryParse(name.AsSpan(prefix.Length, 16), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out number)
+            && ulong.TryParse(
+                name.AsSpan(prefix.Length, 16),
+                NumberStyles.AllowHexSpecifier,
+                CultureInfo.InvariantCulture,
+                out number
+            )
             && !name.AsSpan().ContainsAnyInRange('A', 'F');
     }
 }

@@ -1,11 +1,13 @@
 namespace Ordo.Storage;
 
 /// <summary>The segment files that wait for use.</summary>
-/// <remarks>A new one is filled with zeros, as a flush into written space is the fast one; a released one is taken as it is, since its old
-/// records cannot read as valid in another generation.</remarks>
+/// <remarks>A new one is filled with zeros, as a flush into written space is the fast one; a released one is taken as
+/// it is, since its old records cannot read as valid in another generation.</remarks>
 internal sealed class SpareSegments : IDisposable
 {
-    /// <summary>What one step writes and flushes: about a millisecond, so that a record that arrives meanwhile hardly waits.</summary>
+    /// <summary>
+    /// What one step writes and flushes: about a millisecond, so that a record that arrives meanwhile hardly waits.
+    /// </summary>
     private const int ChunkBytes = 1024 * 1024;
 
     private static readonly byte[] Zeros = new byte[ChunkBytes];
@@ -62,7 +64,9 @@ internal sealed class SpareSegments : IDisposable
         }
     }
 
-    /// <summary>Takes a spare into use: its header is durable before it has its name, and the name before the first record.</summary>
+    /// <summary>
+    /// Takes a spare into use: its header is durable before it has its name, and the name before the first record.
+    /// </summary>
     public IDiskFile Take(SegmentHeader header)
     {
         var spare = _ready.Dequeue();
@@ -76,7 +80,9 @@ internal sealed class SpareSegments : IDisposable
         return file;
     }
 
-    /// <summary>Takes back a released segment, or deletes it when it is of no use or enough wait already. Durable on return.</summary>
+    /// <summary>
+    /// Takes back a released segment, or deletes it when it is of no use or enough wait already. Durable on return.
+    /// </summary>
     public void GiveBack(string segment, long segmentBytes, bool isSound)
     {
         if (isSound && _ready.Count < WalOptions.MaxSpares && segmentBytes == _segmentBytes)
@@ -112,8 +118,8 @@ internal sealed class SpareSegments : IDisposable
 
     private void MakeLengthDurable(IDiskFile file)
     {
-        // The process before may have died of a failed flush of this very file. Then the system shows its length and may never write it:
-        // only a new write at its end, of the byte that is there, makes the flush mean something.
+        // The process before may have died of a failed flush of this very file. Then the system shows its length and
+        // may never write it: only a new write at its end, of the byte that is there, makes the flush mean something.
         Span<byte> last = stackalloc byte[1];
         file.Read(_segmentBytes - 1, last);
         file.Write(_segmentBytes - 1, last);

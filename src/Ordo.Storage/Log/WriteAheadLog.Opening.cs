@@ -11,12 +11,20 @@ public sealed partial class WriteAheadLog
         _spares = spares;
     }
 
-    /// <summary>Opens the log of a directory, or makes one, and hands over number, generation and payload of each record.</summary>
-    /// <remarks>A payload is valid during the call only; empty records are left out. What is handed over is durable when this returns.
-    /// Records that were released shortly before a crash may be among them.</remarks>
-    /// <exception cref="LogDamagedException">A flushed record is not there any more. What was handed over is to be forgotten.</exception>
+    /// <summary>
+    /// Opens the log of a directory, or makes one, and hands over number, generation and payload of each record.
+    /// </summary>
+    /// <remarks>A payload is valid during the call only; empty records are left out. What is handed over is durable
+    /// when this returns. Records that were released shortly before a crash may be among them.</remarks>
+    /// <exception cref="LogDamagedException">
+    /// A flushed record is not there any more. What was handed over is to be forgotten.
+    /// </exception>
     public static WriteAheadLog Open(
-        IDisk disk, LogIdentity identity, WalOptions options, Action<ulong, ulong, ReadOnlyMemory<byte>> onRecord)
+        IDisk disk,
+        LogIdentity identity,
+        WalOptions options,
+        Action<ulong, ulong, ReadOnlyMemory<byte>> onRecord
+    )
     {
         ArgumentNullException.ThrowIfNull(disk);
         ArgumentNullException.ThrowIfNull(options);
@@ -81,8 +89,9 @@ public sealed partial class WriteAheadLog
         var file = _disk.Open(end.File);
         if (newest?.File == end.File)
         {
-            // The process before may have died of a failed flush of this record. Then the system still shows it and will never write it:
-            // only a new write makes the flush below mean something. The bytes are the same, so a crash meanwhile does no harm.
+            // The process before may have died of a failed flush of this record. Then the system still shows it and
+            // will never write it: only a new write makes the flush below mean something. The bytes are the same, so a
+            // crash meanwhile does no harm.
             file.Write(newest.Offset, walk.LastSegmentBytes[(int)newest.Offset..(int)end.Offset]);
         }
 
@@ -94,7 +103,9 @@ public sealed partial class WriteAheadLog
         _newestIsEmpty = newest?.Payload.IsEmpty ?? true;
     }
 
-    /// <summary>Zeros what is not zero behind the last whole record, so that nothing stale is there when the next one is torn.</summary>
+    /// <summary>
+    /// Zeros what is not zero behind the last whole record, so that nothing stale is there when the next one is torn.
+    /// </summary>
     private static void Cut(IDiskFile file, ReadOnlySpan<byte> segment, LogEndItem end)
     {
         const int ChunkBytes = 64 * 1024;

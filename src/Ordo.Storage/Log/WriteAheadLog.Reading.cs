@@ -1,14 +1,19 @@
 namespace Ordo.Storage;
 
-/// <content>Reading again what was written, so that damage is found while the memory of the member still makes up for it.</content>
+/// <content>Reading again what was written, so that damage is found while the memory of the member still makes up for
+/// it.</content>
 public sealed partial class WriteAheadLog
 {
     private ulong _damaged; // The generation of the segment that was found so last.
 
-    /// <summary>Whether the segment that is written to is damaged. The next record begins another one, if one is ready.</summary>
+    /// <summary>
+    /// Whether the segment that is written to is damaged. The next record begins another one, if one is ready.
+    /// </summary>
     public bool IsDamaged => Volatile.Read(ref _damaged) == Generation;
 
-    /// <summary>Reads everything that is flushed again, a piece with each step. It may run beside the one thread that writes.</summary>
+    /// <summary>
+    /// Reads everything that is flushed again, a piece with each step. It may run beside the one thread that writes.
+    /// </summary>
     /// <remarks>A segment may be released and used again meanwhile: damage in a file that is gone is none.</remarks>
     /// <exception cref="LogDamagedException">It is not as it was written, or cannot be read.</exception>
     public IEnumerable<int> ReadAgain(byte[] piece)
@@ -41,7 +46,9 @@ public sealed partial class WriteAheadLog
     {
         var flushed = FlushedRecord;
         Interlocked.MemoryBarrier(); // What is flushed later may be in the next segment.
-        return segment.Generation == Generation ? flushed + 1 : ReadHeader(SegmentName.OfSegment(segment.Generation + 1)).FirstRecord;
+        return segment.Generation == Generation
+            ? flushed + 1
+            : ReadHeader(SegmentName.OfSegment(segment.Generation + 1)).FirstRecord;
     }
 
     private SegmentHeader ReadHeader(string name)

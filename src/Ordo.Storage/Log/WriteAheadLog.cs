@@ -2,13 +2,18 @@ using Ordo.Machine;
 
 namespace Ordo.Storage;
 
-/// <summary>The write-ahead log of one member: records of opaque bytes, each made durable by one flush (docs/FORMATS.md).</summary>
+/// <summary>
+/// The write-ahead log of one member: records of opaque bytes, each made durable by one flush (docs/FORMATS.md).
+/// </summary>
 /// <remarks>
-/// <para>It belongs to one thread and works within its calls. Its owner holds the <see cref="StorageLock"/> of the directory.</para>
-/// <para>At most one record is unflushed at any time. That makes the end of the log decidable: a record that is not whole is a torn tail if
-/// nothing valid follows, and damage otherwise. Only the newest record, if it goes bad after its flush, passes for a torn one.</para>
-/// <para>After the first failed write or flush every call throws <see cref="LogBrokenException"/>. A full disk is found before a write and
-/// is a refusal: <see cref="HasRoomFor"/>.</para>
+/// <para>
+/// It belongs to one thread and works within its calls. Its owner holds the <see cref="StorageLock"/> of the directory.
+/// </para>
+/// <para>At most one record is unflushed at any time. That makes the end of the log decidable: a record that is not
+/// whole is a torn tail if nothing valid follows, and damage otherwise. Only the newest record, if it goes bad after
+/// its flush, passes for a torn one.</para>
+/// <para>After the first failed write or flush every call throws <see cref="LogBrokenException"/>. A full disk is found
+/// before a write and is a refusal: <see cref="HasRoomFor"/>.</para>
 /// </remarks>
 public sealed partial class WriteAheadLog : IDisposable
 {
@@ -41,7 +46,8 @@ public sealed partial class WriteAheadLog : IDisposable
 
     public ulong OldestGeneration => _sealed.TryPeek(out var oldest) ? oldest.Header.Generation : Generation;
 
-    public long DiskBytes => _sealed.Sum(segment => segment.Header.SegmentBytes) + Current.Header.SegmentBytes + _spares.DiskBytes;
+    public long DiskBytes =>
+        _sealed.Sum(segment => segment.Header.SegmentBytes) + Current.Header.SegmentBytes + _spares.DiskBytes;
 
     private Writable Current => _current ?? throw new ObjectDisposedException(nameof(WriteAheadLog));
 
@@ -51,7 +57,9 @@ public sealed partial class WriteAheadLog : IDisposable
         return disk.List().Any(name => SegmentName.IsSegment(name, out _));
     }
 
-    /// <summary>Empties a writer and leaves room for the head of a record: its payload is then encoded where it is written from.</summary>
+    /// <summary>
+    /// Empties a writer and leaves room for the head of a record: its payload is then encoded where it is written from.
+    /// </summary>
     public static void StartRecord(ByteWriter record)
     {
         ArgumentNullException.ThrowIfNull(record);
@@ -67,8 +75,12 @@ public sealed partial class WriteAheadLog : IDisposable
         return Write(_record);
     }
 
-    /// <summary>Writes the record that was started with <see cref="StartRecord"/>. It must be flushed before the next one.</summary>
-    /// <exception cref="DiskFullException">There is no room for a new segment. Nothing was written and the log goes on.</exception>
+    /// <summary>
+    /// Writes the record that was started with <see cref="StartRecord"/>. It must be flushed before the next one.
+    /// </summary>
+    /// <exception cref="DiskFullException">
+    /// There is no room for a new segment. Nothing was written and the log goes on.
+    /// </exception>
     public WalPosition Write(ByteWriter record)
     {
         ArgumentNullException.ThrowIfNull(record);
@@ -101,7 +113,10 @@ public sealed partial class WriteAheadLog : IDisposable
         return new WalPosition(LastRecord, Generation);
     }
 
-    /// <summary>Makes the record that was written last durable. If it throws, nobody knows whether the record survives a restart.</summary>
+    /// <summary>
+    /// Makes the record that was written last durable. If it throws, nobody knows whether the record survives a
+    /// restart.
+    /// </summary>
     public void Flush()
     {
         ThrowIfBroken();
@@ -124,9 +139,11 @@ public sealed partial class WriteAheadLog : IDisposable
         FlushedBytes += _newestBytes;
     }
 
-    /// <summary>Puts an empty record behind the newest one, if that is not empty and the segment has room, and flushes it.</summary>
-    /// <remarks>The loss of the newest record cannot be told from a torn tail; with another behind it, it is as safe as the rest. To be
-    /// called when the log has been idle for a while and before a graceful stop.</remarks>
+    /// <summary>
+    /// Puts an empty record behind the newest one, if that is not empty and the segment has room, and flushes it.
+    /// </summary>
+    /// <remarks>The loss of the newest record cannot be told from a torn tail; with another behind it, it is as safe as
+    /// the rest. To be called when the log has been idle for a while and before a graceful stop.</remarks>
     public void Seal()
     {
         ThrowIfBroken();
@@ -138,14 +155,19 @@ public sealed partial class WriteAheadLog : IDisposable
     }
 
     /// <summary>Whether a record with such a payload will be the first of a new segment.</summary>
-    public bool StartsSegment(int payloadBytes) => RecordHeader.RecordBytesFor(payloadBytes) > Current.BytesLeft || (IsDamaged && _spares.IsReady);
+    public bool StartsSegment(int payloadBytes) =>
+        RecordHeader.RecordBytesFor(payloadBytes) > Current.BytesLeft || (IsDamaged && _spares.IsReady);
 
-    /// <summary>Whether such a record fits for certain. On a full disk a reserve is left for what a member needs: term and vote.</summary>
+    /// <summary>
+    /// Whether such a record fits for certain. On a full disk a reserve is left for what a member needs: term and vote.
+    /// </summary>
     public bool HasRoomFor(int payloadBytes) =>
         _failure is null
         && (_spares.IsReady || RecordHeader.RecordBytesFor(payloadBytes) + _options.ReserveBytes <= Current.BytesLeft);
 
-    /// <summary>As <see cref="HasRoomFor"/>, but prepares the next segment. A record of term or vote may take from the reserve.</summary>
+    /// <summary>
+    /// As <see cref="HasRoomFor"/>, but prepares the next segment. A record of term or vote may take from the reserve.
+    /// </summary>
     public bool MakeRoomFor(int payloadBytes, bool fromReserve = false)
     {
         while (!HasRoomFor(payloadBytes))
@@ -159,8 +181,12 @@ public sealed partial class WriteAheadLog : IDisposable
         return true;
     }
 
-    /// <summary>Does one small step, about a millisecond, of preparing the next segment, so that turning to it costs nothing.</summary>
-    /// <remarks>To be called when no record waits, until it is <see cref="SpareState.Ready"/>, and now and then on a full disk.</remarks>
+    /// <summary>
+    /// Does one small step, about a millisecond, of preparing the next segment, so that turning to it costs nothing.
+    /// </summary>
+    /// <remarks>
+    /// To be called when no record waits, until it is <see cref="SpareState.Ready"/>, and now and then on a full disk.
+    /// </remarks>
     public SpareState Prepare()
     {
         ThrowIfBroken();
@@ -174,16 +200,24 @@ public sealed partial class WriteAheadLog : IDisposable
         }
     }
 
-    /// <summary>Frees the segments older than a generation, whose records are in a snapshot; not the one of the newest record.</summary>
+    /// <summary>
+    /// Frees the segments older than a generation, whose records are in a snapshot; not the one of the newest record.
+    /// </summary>
     /// <remarks>A crash may bring back segments that were freed shortly before.</remarks>
     public void ReleaseBefore(ulong generation)
     {
         ThrowIfBroken();
         try
         {
-            while (_sealed.TryPeek(out var oldest) && oldest.Header.Generation < generation && !HoldsNewestRecord(oldest))
+            while (
+                _sealed.TryPeek(out var oldest) && oldest.Header.Generation < generation && !HoldsNewestRecord(oldest)
+            )
             {
-                _spares.GiveBack(oldest.File, oldest.Header.SegmentBytes, isSound: oldest.Header.Generation != Volatile.Read(ref _damaged));
+                _spares.GiveBack(
+                    oldest.File,
+                    oldest.Header.SegmentBytes,
+                    isSound: oldest.Header.Generation != Volatile.Read(ref _damaged)
+                );
                 _sealed.Dequeue();
             }
         }
@@ -263,16 +297,25 @@ public sealed partial class WriteAheadLog : IDisposable
             var payloadBytes = record.Length - RecordHeader.Size;
             record.Take(RecordHeader.RecordBytesFor(payloadBytes) - record.Length).Clear();
             var payloadChecksum = Crc32C.Of(record.Written[RecordHeader.Size..]);
-            new RecordHeader(payloadBytes, payloadChecksum, number, mark).Write(record.Patch(0, RecordHeader.Size), _seed, End);
+            new RecordHeader(payloadBytes, payloadChecksum, number, mark).Write(
+                record.Patch(0, RecordHeader.Size),
+                _seed,
+                End
+            );
             File.Write(End, record.Written);
             End += record.Length;
         }
     }
 }
 
-/// <summary>Where a record went: its number, consecutive from 1, and the generation of its segment, by which that is released.</summary>
+/// <summary>
+/// Where a record went: its number, consecutive from 1, and the generation of its segment, by which that is released.
+/// </summary>
 public readonly record struct WalPosition(ulong Record, ulong Generation);
 
 /// <summary>A write or flush of the log failed, and nobody knows what the disk holds: the member must stop.</summary>
 public sealed class LogBrokenException(IOException cause)
-    : IOException($"The log is closed after a failure of the disk: {cause.Message} Restart this member once the disk is sound.", cause);
+    : IOException(
+        $"The log is closed after a failure of the disk: {cause.Message} Restart this member once the disk is sound.",
+        cause
+    );

@@ -9,7 +9,9 @@ internal readonly record struct SnapshotHeader(LogIdentity Identity, SnapshotInf
     /// <summary>The encoded length, and the offset of the first block.</summary>
     public const int Size = 64;
 
-    /// <summary>The state bytes in each block but the last: one read, and little to check again when a part is sent.</summary>
+    /// <summary>
+    /// The state bytes in each block but the last: one read, and little to check again when a part is sent.
+    /// </summary>
     public const int BlockBytes = 256 * 1024;
 
     public const int ChecksumBytes = 4;
@@ -21,7 +23,9 @@ internal readonly record struct SnapshotHeader(LogIdentity Identity, SnapshotInf
 
     public long FileBytes => Size + Info.Length + ((Info.Length + BlockBytes - 1) / BlockBytes * ChecksumBytes);
 
-    /// <summary>What the checksum of a block starts from: to whom it belongs, which snapshot, and the number of the block.</summary>
+    /// <summary>
+    /// What the checksum of a block starts from: to whom it belongs, which snapshot, and the number of the block.
+    /// </summary>
     public static uint BlockSeed(LogIdentity identity, ulong index, ulong term, long block)
     {
         Span<byte> bytes = stackalloc byte[LogIdentity.Size];
@@ -45,8 +49,11 @@ internal readonly record struct SnapshotHeader(LogIdentity Identity, SnapshotInf
     public static bool TryRead(ReadOnlySpan<byte> bytes, string file, out SnapshotHeader header)
     {
         header = default;
-        if (!FilePrefix.Snapshot.Check(bytes, file) || bytes.Length < Size
-            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumOffset..]) != Checksum(bytes))
+        if (
+            !FilePrefix.Snapshot.Check(bytes, file)
+            || bytes.Length < Size
+            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumOffset..]) != Checksum(bytes)
+        )
         {
             return false;
         }
@@ -54,7 +61,8 @@ internal readonly record struct SnapshotHeader(LogIdentity Identity, SnapshotInf
         var info = new SnapshotInfo(
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[IndexOffset..]),
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[(IndexOffset + 8)..]),
-            BinaryPrimitives.ReadInt64LittleEndian(bytes[(IndexOffset + 16)..]));
+            BinaryPrimitives.ReadInt64LittleEndian(bytes[(IndexOffset + 16)..])
+        );
         header = new SnapshotHeader(LogIdentity.Read(bytes[IdentityOffset..]), info);
         return info.Length is >= 0 and < long.MaxValue / 2 && info.FileName == file;
     }

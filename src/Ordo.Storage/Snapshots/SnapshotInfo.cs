@@ -13,7 +13,9 @@ public sealed record SnapshotInfo(ulong Index, ulong Term, long Length)
 
     internal static string NameOf(ulong index, ulong term) => $"{Prefix}{index:x16}-{term:x16}{Suffix}";
 
-    /// <summary>Whether a file name is that of a snapshot. Names in ordinal order are snapshots in order of index.</summary>
+    /// <summary>
+    /// Whether a file name is that of a snapshot. Names in ordinal order are snapshots in order of index.
+    /// </summary>
     internal static bool IsName(string name) =>
         name.StartsWith(Prefix, StringComparison.Ordinal)
         && name.Length == Prefix.Length + (2 * Digits) + 1 + Suffix.Length

@@ -3,7 +3,9 @@ using Ordo.Machine;
 
 namespace Ordo.Storage;
 
-/// <summary>Reads the state from any offset, and checks each block it takes from the disk. One thread uses it.</summary>
+/// <summary>
+/// Reads the state from any offset, and checks each block it takes from the disk. One thread uses it.
+/// </summary>
 /// <remarks>It goes on reading its own snapshot when a newer one has taken its place.</remarks>
 public sealed class SnapshotReader : IDisposable
 {
@@ -21,12 +23,14 @@ public sealed class SnapshotReader : IDisposable
 
     public SnapshotInfo Info { get; }
 
-    /// <summary>Fills the buffer with the state from an offset on, up to its end, and returns how many bytes that were.</summary>
+    /// <summary>
+    /// Fills the buffer with the state from an offset on, up to its end, and returns how many bytes that were.
+    /// </summary>
     public int Read(long offset, Span<byte> buffer)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(offset);
         var total = (int)Math.Clamp(Info.Length - offset, 0, buffer.Length);
-        for (var done = 0; done < total;)
+        for (var done = 0; done < total; )
         {
             var (block, start) = Math.DivRem(offset + done, SnapshotHeader.BlockBytes);
             var part = Load(block)[(int)start..];
@@ -55,8 +59,10 @@ public sealed class SnapshotReader : IDisposable
         var stored = _block.AsSpan(0, length + SnapshotHeader.ChecksumBytes);
         var offset = SnapshotHeader.OffsetOf(block);
         var seed = SnapshotHeader.BlockSeed(_identity, Info.Index, Info.Term, block);
-        if (_file.Read(offset, stored) != stored.Length
-            || BinaryPrimitives.ReadUInt32LittleEndian(stored[length..]) != Crc32C.Of(stored[..length], seed))
+        if (
+            _file.Read(offset, stored) != stored.Length
+            || BinaryPrimitives.ReadUInt32LittleEndian(stored[length..]) != Crc32C.Of(stored[..length], seed)
+        )
         {
             throw new SnapshotDamagedException(Info.FileName, offset, $"block {block} does not fit its checksum");
         }

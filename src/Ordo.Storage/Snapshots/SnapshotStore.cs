@@ -1,8 +1,10 @@
 namespace Ordo.Storage;
 
-/// <summary>The snapshots of one member's state. Whoever opens them holds the <see cref="StorageLock"/> of the directory.</summary>
-/// <remarks>Each is written under a temporary name, flushed, renamed, and only then the one before it goes. One thread writes at a time,
-/// maybe several that are not finished; readers may run beside it.</remarks>
+/// <summary>
+/// The snapshots of one member's state. Whoever opens them holds the <see cref="StorageLock"/> of the directory.
+/// </summary>
+/// <remarks>Each is written under a temporary name, flushed, renamed, and only then the one before it goes. One thread
+/// writes at a time, maybe several that are not finished; readers may run beside it.</remarks>
 public sealed class SnapshotStore
 {
     private readonly IDisk _disk;
@@ -21,8 +23,12 @@ public sealed class SnapshotStore
     public SnapshotInfo? Newest => _newest;
 
     /// <summary>Opens the snapshots of a directory and removes what an interrupted write left.</summary>
-    /// <param name="keep">How many stay, the newest included; 1 is enough for recovery, more only serve a look back.</param>
-    /// <exception cref="SnapshotDamagedException">The newest is damaged. An older one would not do: the log behind it is cut.</exception>
+    /// <param name="keep">
+    /// How many stay, the newest included; 1 is enough for recovery, more only serve a look back.
+    /// </param>
+    /// <exception cref="SnapshotDamagedException">
+    /// The newest is damaged. An older one would not do: the log behind it is cut.
+    /// </exception>
     public static SnapshotStore Open(IDisk disk, LogIdentity identity, int keep = 1)
     {
         ArgumentNullException.ThrowIfNull(disk);
@@ -128,7 +134,10 @@ public sealed class SnapshotStore
         }
 
         var damage = new SnapshotDamagedException(
-            info.FileName, Math.Min(file.Length, expected), $"the file has {file.Length} bytes instead of {expected}");
+            info.FileName,
+            Math.Min(file.Length, expected),
+            $"the file has {file.Length} bytes instead of {expected}"
+        );
         file.Dispose();
         throw damage;
     }

@@ -3,11 +3,17 @@ using Ordo.Machine;
 
 namespace Ordo.Storage;
 
-/// <summary>A snapshot that is being written, piece by piece and by one thread: nobody sees it before <see cref="Commit"/>.</summary>
-/// <remarks>Disposing it earlier, or a failure, leaves the snapshot before it as it was and removes the temporary file.</remarks>
+/// <summary>
+/// A snapshot that is being written, piece by piece and by one thread: nobody sees it before <see cref="Commit"/>.
+/// </summary>
+/// <remarks>
+/// Disposing it earlier, or a failure, leaves the snapshot before it as it was and removes the temporary file.
+/// </remarks>
 public sealed class SnapshotWriter : IDisposable
 {
-    /// <summary>Blocks between two flushes, 1 MiB: behind a larger one the log's would wait, and all callers with it.</summary>
+    /// <summary>
+    /// Blocks between two flushes, 1 MiB: behind a larger one the log's would wait, and all callers with it.
+    /// </summary>
     private const int FlushEveryBlocks = 4;
 
     private readonly SnapshotStore _store;
@@ -108,7 +114,8 @@ public sealed class SnapshotWriter : IDisposable
         }
         catch (IOException)
         {
-            // The disk fails altogether. The next start removes the file, and what led here is reported by whoever calls.
+            // The disk fails altogether. The next start removes the file, and what led here is reported by whoever
+            // calls.
         }
     }
 

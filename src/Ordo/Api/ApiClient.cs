@@ -5,27 +5,40 @@ using Ordo.CommandLine;
 namespace Ordo.Api;
 
 /// <summary>How long a request is tried.</summary>
-/// <param name="Refused">How long when every server refuses the connection: there is no cluster, or all of it restarts.</param>
+/// <param name="Refused">
+/// How long when every server refuses the connection: there is no cluster, or all of it restarts.
+/// </param>
 /// <param name="Answer">How long one server may take for a request that can be asked of another one as well.</param>
 internal sealed record ApiLimits(TimeSpan Whole, TimeSpan Refused, TimeSpan Answer, TimeSpan Pause)
 {
-    // A member without a leader or a majority says so after 5 s: one answer may take a little longer, and the whole two of them.
+    // A member without a leader or a majority says so after 5 s: one answer may take a little longer, and the whole two
+    // of them.
     public static ApiLimits Usual { get; } =
-        new(TimeSpan.FromSeconds(12), TimeSpan.FromSeconds(0.7), TimeSpan.FromSeconds(5.5), TimeSpan.FromMilliseconds(100));
+        new(
+            TimeSpan.FromSeconds(12),
+            TimeSpan.FromSeconds(0.7),
+            TimeSpan.FromSeconds(5.5),
+            TimeSpan.FromMilliseconds(100)
+        );
 }
 
 /// <summary>Sends a request to the first member that takes it.</summary>
-/// <remarks>One that was not done goes to the next member; one of unknown outcome only when that is harmless (PROMISES 15).</remarks>
+/// <remarks>
+/// One that was not done goes to the next member; one of unknown outcome only when that is harmless (PROMISES 15).
+/// </remarks>
 internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiLimits? limits = null)
 {
-    public const string NoMember = "The answer is not the JSON of an ordo member; see that --server names its API port.";
+    public const string NoMember =
+        "The answer is not the JSON of an ordo member; see that --server names its API port.";
 
     private readonly ApiLimits _limits = limits ?? ApiLimits.Usual;
     private int _first; // The server that answered last: it is asked first, so that a dead one costs its time once.
 
     public JsonElement Send(ApiRequest request) => Send(request, out _);
 
-    /// <summary>Sends a request that takes effect once, under its key or a new one, which the user is told when it is needed.</summary>
+    /// <summary>
+    /// Sends a request that takes effect once, under its key or a new one, which the user is told when it is needed.
+    /// </summary>
     public JsonElement SendOnce(ApiRequest request, out string key)
     {
         key = request.Key ?? ApiRequest.OwnKey();
@@ -39,8 +52,12 @@ internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiLimits? lim
         }
     }
 
-    /// <summary>Sends a request until it is answered, and gives the JSON and the status of the answer, which is a success.</summary>
-    /// <exception cref="CommandException">It was refused, or nobody knows what became of it; the line says which.</exception>
+    /// <summary>
+    /// Sends a request until it is answered, and gives the JSON and the status of the answer, which is a success.
+    /// </summary>
+    /// <exception cref="CommandException">
+    /// It was refused, or nobody knows what became of it; the line says which.
+    /// </exception>
     public JsonElement Send(ApiRequest request, out int status)
     {
         var answer = Answer(request);
@@ -74,18 +91,25 @@ internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiLimits? lim
             var at = (first + attempt) % servers.Count;
             var server = servers[at];
             var outcome = Try(server, request, _limits.Whole - Stopwatch.GetElapsedTime(started));
-            if (outcome.Answer is { IsNotDone: false } answer && (answer.IsUnknown, request.IsRepeatable) is not (true, true))
+            if (
+                outcome.Answer is { IsNotDone: false } answer
+                && (answer.IsUnknown, request.IsRepeatable) is not (true, true)
+            )
             {
                 _first = at;
 
                 // A refusal says nothing of an earlier attempt, which may have done it.
-                return answer.IsSuccess || !history.MayBeDone ? answer : throw new OutcomeUnknownException(Problem(answer));
+                return answer.IsSuccess || !history.MayBeDone
+                    ? answer
+                    : throw new OutcomeUnknownException(Problem(answer));
             }
 
             history.Add(server, outcome, outcome.Answer is null ? null : Problem(outcome.Answer));
             var isRound = (attempt + 1) % servers.Count == 0;
-            if ((outcome is { Answer: null, WasSent: true } && !request.IsRepeatable)
-                || IsOver(history, Stopwatch.GetElapsedTime(started), isRound))
+            if (
+                (outcome is { Answer: null, WasSent: true } && !request.IsRepeatable)
+                || IsOver(history, Stopwatch.GetElapsedTime(started), isRound)
+            )
             {
                 throw history.Failure();
             }
@@ -100,7 +124,9 @@ internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiLimits? lim
     private bool IsOver(ApiHistory history, TimeSpan elapsed, bool isRound)
     {
         // Who has a reason to tell begins no round without time to see an answer: it would then know less than before.
-        var isRoundTooMany = history.AllRefused ? elapsed >= _limits.Refused : history.HasReason && _limits.Whole - elapsed < _limits.Answer;
+        var isRoundTooMany = history.AllRefused
+            ? elapsed >= _limits.Refused
+            : history.HasReason && _limits.Whole - elapsed < _limits.Answer;
         return elapsed >= _limits.Whole || (isRound && (isRoundTooMany || history.AllUntrusted));
     }
 
@@ -130,8 +156,13 @@ internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiLimits? lim
         try
         {
             using var problem = JsonDocument.Parse(answer.Body);
-            if (problem.RootElement.ValueKind == JsonValueKind.Object
-                && (problem.RootElement.TryGetProperty("detail", out var text) || problem.RootElement.TryGetProperty("title", out text)))
+            if (
+                problem.RootElement.ValueKind == JsonValueKind.Object
+                && (
+                    problem.RootElement.TryGetProperty("detail", out var text)
+                    || problem.RootElement.TryGetProperty("title", out text)
+                )
+            )
             {
                 return text.ToString().ReplaceLineEndings(" ");
             }

@@ -3,12 +3,15 @@ using Ordo.CommandLine;
 namespace Ordo.Api;
 
 /// <summary>Nobody knows whether a request was done (PROMISES 15).</summary>
-internal sealed class OutcomeUnknownException(string reason) : CommandException($"It is unknown whether this was done: {reason}");
+internal sealed class OutcomeUnknownException(string reason)
+    : CommandException($"It is unknown whether this was done: {reason}");
 
 /// <summary>Nobody did it, and a later attempt may find somebody who does.</summary>
 internal sealed class UnavailableException(string reason) : CommandException(reason);
 
-/// <summary>What came of the attempts at one request so far, and the line that it ends with when none succeeds.</summary>
+/// <summary>
+/// What came of the attempts at one request so far, and the line that it ends with when none succeeds.
+/// </summary>
 internal sealed class ApiHistory(ApiRequest request)
 {
     /// <summary>What kept each server from answering when it was last asked.</summary>
@@ -39,7 +42,9 @@ internal sealed class ApiHistory(ApiRequest request)
         }
     }
 
-    /// <summary>How it ended: with what a member said last, or with what befell the connections when none said anything.</summary>
+    /// <summary>
+    /// How it ended: with what a member said last, or with what befell the connections when none said anything.
+    /// </summary>
     public CommandException Failure()
     {
         var said = _reason ?? $"No answer: {string.Join("; ", Troubles())}. {Advice()}".TrimEnd();
@@ -48,7 +53,10 @@ internal sealed class ApiHistory(ApiRequest request)
         return MayBeDone ? new OutcomeUnknownException(said) : new UnavailableException(said);
     }
 
-    private string Advice() => AllRefused && _troubles.Keys.All(server => !server.IsSecure) ? "Start a cluster with 'ordo up', or name one with --server." : "";
+    private string Advice() =>
+        AllRefused && _troubles.Keys.All(server => !server.IsSecure)
+            ? "Start a cluster with 'ordo up', or name one with --server."
+            : "";
 
     private IEnumerable<string> Troubles() =>
         _troubles.GroupBy(one => one.Value, one => one.Key).Select(same => $"{string.Join(", ", same)} {same.Key}");

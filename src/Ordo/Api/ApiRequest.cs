@@ -8,7 +8,9 @@ internal sealed record ApiRequest(string Method, string Path)
     /// <summary>The idempotency key.</summary>
     public string? Key { get; init; }
 
-    /// <summary>The id of the last event that was read; null asks for messages from the beginning, or where the path says.</summary>
+    /// <summary>
+    /// The id of the last event that was read; null asks for messages from the beginning, or where the path says.
+    /// </summary>
     public string? LastEvent { get; init; }
 
     public ApiBody Body { get; init; }
@@ -16,7 +18,9 @@ internal sealed record ApiRequest(string Method, string Path)
     /// <summary>Whether sending it twice does what sending it once does.</summary>
     public bool IsRepeatable => Key is not null || Method is "GET" or "PUT" or "PATCH";
 
-    /// <summary>A key for a request without one: with it the user can ask again when the outcome was not seen.</summary>
+    /// <summary>
+    /// A key for a request without one: with it the user can ask again when the outcome was not seen.
+    /// </summary>
     public static string OwnKey() => $"cli-{Guid.NewGuid():N}";
 }
 

@@ -5,7 +5,9 @@ using Ordo.CommandLine;
 
 namespace Ordo.Api;
 
-/// <summary>What tells a cluster who calls: verbs take it from the environment, where no list of processes shows it.</summary>
+/// <summary>
+/// What tells a cluster who calls: verbs take it from the environment, where no list of processes shows it.
+/// </summary>
 internal static class Credentials
 {
     private const string TokenVariable = "ORDO_TOKEN";
@@ -26,18 +28,23 @@ internal static class Credentials
         {
             return [X509Certificate2.CreateFromPemFile(path, Environment.GetEnvironmentVariable(KeyVariable))];
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
+        catch (Exception failure)
+            when (failure is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
-            throw new CommandException($"{CertificateVariable} is '{path}'; it and {KeyVariable} must name a certificate in PEM and its key: {failure.Message}", CommandException.Usage);
+            throw new CommandException(
+                $"{CertificateVariable} is '{path}'; it and {KeyVariable} must name a certificate in PEM and its key: {failure.Message}",
+                CommandException.Usage
+            );
         }
     }
 
     /// <summary>The options of a client library that calls for a verb.</summary>
-    public static OrdoClientOptions Options(IEnumerable<string> endpoints) => new()
-    {
-        Endpoints = [.. endpoints],
-        Token = Token,
-        Certificate = Environment.GetEnvironmentVariable(CertificateVariable),
-        CertificateKey = Environment.GetEnvironmentVariable(KeyVariable),
-    };
+    public static OrdoClientOptions Options(IEnumerable<string> endpoints) =>
+        new()
+        {
+            Endpoints = [.. endpoints],
+            Token = Token,
+            Certificate = Environment.GetEnvironmentVariable(CertificateVariable),
+            CertificateKey = Environment.GetEnvironmentVariable(KeyVariable),
+        };
 }

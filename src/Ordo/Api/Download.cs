@@ -20,26 +20,40 @@ internal static class Download
     /// <returns>Where in the order it was read, as far as the answer says it.</returns>
     /// <exception cref="CommandException">No server gave one; the line says why.</exception>
     /// <exception cref="IOException">It broke off, or the output takes nothing.</exception>
-    public static async Task<string?> LoadAsync(IReadOnlyList<ApiServer> servers, string what, string path, string? type, Stream output, CancellationToken stop)
+    public static async Task<string?> LoadAsync(
+        IReadOnlyList<ApiServer> servers,
+        string what,
+        string path,
+        string? type,
+        Stream output,
+        CancellationToken stop
+    )
     {
         using var connections = new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(2) };
         connections.SslOptions.ClientCertificates = Credentials.Certificates();
         using var client = new HttpClient(connections) { Timeout = Timeout.InfiniteTimeSpan };
-        client.DefaultRequestHeaders.Authorization = Credentials.Token is { Length: > 0 } token ? new AuthenticationHeaderValue("Bearer", token) : null;
+        client.DefaultRequestHeaders.Authorization = Credentials.Token is { Length: > 0 } token
+            ? new AuthenticationHeaderValue("Bearer", token)
+            : null;
         client.DefaultRequestHeaders.Accept.ParseAdd(type ?? "*/*");
         var trouble = "";
         foreach (var server in servers)
         {
             try
             {
-                using var answer = await InTimeAsync(token => client.GetAsync($"{server.Url}{path}", HttpCompletionOption.ResponseHeadersRead, token), stop);
+                using var answer = await InTimeAsync(
+                    token => client.GetAsync($"{server.Url}{path}", HttpCompletionOption.ResponseHeadersRead, token),
+                    stop
+                );
                 if (answer.IsSuccessStatusCode)
                 {
                     await CopyAsync(answer, output, stop);
                     return answer.Headers.TryGetValues(PositionHeader, out var position) ? position.First() : null;
                 }
 
-                trouble = ApiClient.Problem(new ApiAnswer((int)answer.StatusCode, await answer.Content.ReadAsByteArrayAsync(stop)));
+                trouble = ApiClient.Problem(
+                    new ApiAnswer((int)answer.StatusCode, await answer.Content.ReadAsByteArrayAsync(stop))
+                );
                 if ((int)answer.StatusCode is >= 400 and < 500)
                 {
                     throw new CommandException(trouble); // Others would say the same.
@@ -68,7 +82,9 @@ internal static class Download
         }
     }
 
-    /// <summary>Once some of it is written, no other member can help: what that one has may be of another moment.</summary>
+    /// <summary>
+    /// Once some of it is written, no other member can help: what that one has may be of another moment.
+    /// </summary>
     /// <exception cref="IOException">It broke off.</exception>
     private static async Task CopyAsync(HttpResponseMessage answer, Stream output, CancellationToken stop)
     {

@@ -3,7 +3,10 @@ using System.Text;
 
 namespace Ordo.Api;
 
-/// <summary>Reads one HTTP/1.1 answer (RFC 9112): head, then a body with a length, in chunks, or up to the end of the connection.</summary>
+/// <summary>
+/// Reads one HTTP/1.1 answer (RFC 9112): head, then a body with a length, in chunks, or up to the end of the
+/// connection.
+/// </summary>
 internal static class HttpAnswer
 {
     private const int MaxBytes = 64 * 1024 * 1024; // A list of all 100 000 sequences a cluster holds, with names of full length.
@@ -44,8 +47,11 @@ internal static class HttpAnswer
         }
 
         var head = Encoding.ASCII.GetString(received.Span[..headLength]);
-        if (head.Length < 12 || !head.StartsWith("HTTP/1.", StringComparison.Ordinal)
-            || !int.TryParse(head.AsSpan(9, 3), NumberStyles.None, CultureInfo.InvariantCulture, out var status))
+        if (
+            head.Length < 12
+            || !head.StartsWith("HTTP/1.", StringComparison.Ordinal)
+            || !int.TryParse(head.AsSpan(9, 3), NumberStyles.None, CultureInfo.InvariantCulture, out var status)
+        )
         {
             throw new IOException("What came is no HTTP answer.");
         }
@@ -92,7 +98,15 @@ internal static class HttpAnswer
                 return null;
             }
 
-            if (!int.TryParse(chunks[..lineEnd], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var size) || size < 0)
+            if (
+                !int.TryParse(
+                    chunks[..lineEnd],
+                    NumberStyles.AllowHexSpecifier,
+                    CultureInfo.InvariantCulture,
+                    out var size
+                )
+                || size < 0
+            )
             {
                 throw new IOException("The answer has a malformed chunk.");
             }

@@ -10,8 +10,9 @@ internal readonly record struct ExchangeOutcome(ApiAnswer? Answer, bool WasSent,
 
 /// <summary>One request and its answer over a connection of their own, in HTTP/1.1.</summary>
 /// <remarks>
-/// A verb is a process that sends one request: from a cold start a bare blocking socket takes 12 ms of processor time, an awaited
-/// one 30 ms and <see cref="HttpClient"/> 50 ms, mostly to compile generic code. It also tells whether a failed request was sent.
+/// A verb is a process that sends one request: from a cold start a bare blocking socket takes 12 ms of processor time,
+/// an awaited one 30 ms and <see cref="HttpClient"/> 50 ms, mostly to compile generic code. It also tells whether a
+/// failed request was sent.
 /// </remarks>
 internal static class HttpExchange
 {
@@ -19,7 +20,8 @@ internal static class HttpExchange
     private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(2);
 
     /// <summary>The trouble with a server that no further attempt mends.</summary>
-    public const string Untrusted = "has a certificate that this machine does not trust; SSL_CERT_FILE names a file of roots to trust";
+    public const string Untrusted =
+        "has a certificate that this machine does not trust; SSL_CERT_FILE names a file of roots to trust";
 
     private const string Late = "did not answer in time";
 
@@ -40,7 +42,8 @@ internal static class HttpExchange
             stream.Write([.. Head(server, request), .. request.Body.Bytes.Span]);
             return new ExchangeOutcome(HttpAnswer.Read(stream), WasSent: true, "");
         }
-        catch (Exception failure) when (failure is SocketException or IOException or ObjectDisposedException or AuthenticationException)
+        catch (Exception failure)
+            when (failure is SocketException or IOException or ObjectDisposedException or AuthenticationException)
         {
             var trouble = limit.IsCancellationRequested ? Late : Describe(failure);
             return new ExchangeOutcome(null, isConnected, trouble);
@@ -73,7 +76,9 @@ internal static class HttpExchange
         return secure;
     }
 
-    /// <summary>What keeps a server from taking a connection, in a few words behind its name; null when it takes one.</summary>
+    /// <summary>
+    /// What keeps a server from taking a connection, in a few words behind its name; null when it takes one.
+    /// </summary>
     public static string? TroubleToConnect(ApiServer server, TimeSpan timeout)
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
@@ -125,12 +130,14 @@ internal static class HttpExchange
 
     private sealed class NoTlsException(Exception cause) : IOException("The server speaks no TLS.", cause);
 
-    private static string Describe(Exception failure) => failure is AuthenticationException ? Untrusted
+    private static string Describe(Exception failure) =>
+        failure is AuthenticationException ? Untrusted
         : failure is NoTlsException ? "speaks no TLS: name it with http://"
         : (failure as SocketException ?? failure.InnerException as SocketException) switch
         {
             { SocketErrorCode: SocketError.ConnectionRefused } => "refused the connection",
-            { SocketErrorCode: SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain } => "is not known: no such host",
+            { SocketErrorCode: SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain } =>
+                "is not known: no such host",
             null => "sent no whole answer",
             _ => "broke the connection",
         };

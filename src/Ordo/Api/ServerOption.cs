@@ -9,22 +9,25 @@ internal static class ServerOption
     private const string ServerVariable = "ORDO_SERVER";
     private const string DefaultServers = "127.0.0.1:7410,7420,7430";
 
-    public static Option<IReadOnlyList<ApiServer>?> Create() => new("--server")
-    {
-        Description = $"API ports to call, in this order: host:port[,host:port or port]. [{ServerVariable}, default: {DefaultServers}]",
-        HelpName = "host:port,…",
-        CustomParser = result =>
+    public static Option<IReadOnlyList<ApiServer>?> Create() =>
+        new("--server")
         {
-            if (!ApiServer.TryParseList(result.Tokens[0].Value, out var servers))
+            Description =
+                $"API ports to call, in this order: host:port[,host:port or port]. [{ServerVariable}, default: {DefaultServers}]",
+            HelpName = "host:port,…",
+            CustomParser = result =>
             {
-                result.AddError(NoServers("--server", result.Tokens[0].Value));
-            }
+                if (!ApiServer.TryParseList(result.Tokens[0].Value, out var servers))
+                {
+                    result.AddError(NoServers("--server", result.Tokens[0].Value));
+                }
 
-            return servers;
-        },
-    };
+                return servers;
+            },
+        };
 
-    public static ApiClient Client(this ParseResult parsed, Option<IReadOnlyList<ApiServer>?> option) => new(parsed.ServersOf(option));
+    public static ApiClient Client(this ParseResult parsed, Option<IReadOnlyList<ApiServer>?> option) =>
+        new(parsed.ServersOf(option));
 
     /// <summary>The option's servers, else those of the environment, else those of <c>ordo up</c>.</summary>
     public static IReadOnlyList<ApiServer> ServersOf(this ParseResult parsed, Option<IReadOnlyList<ApiServer>?> option)
@@ -35,8 +38,11 @@ internal static class ServerOption
         }
 
         var text = Environment.GetEnvironmentVariable(ServerVariable) is { Length: > 0 } set ? set : DefaultServers;
-        return ApiServer.TryParseList(text, out var servers) ? servers : throw new CommandException($"{NoServers(ServerVariable, text)}.", CommandException.Usage);
+        return ApiServer.TryParseList(text, out var servers)
+            ? servers
+            : throw new CommandException($"{NoServers(ServerVariable, text)}.", CommandException.Usage);
     }
 
-    private static string NoServers(string source, string text) => $"{source} must be host:port[,host:port or port], not '{text}'";
+    private static string NoServers(string source, string text) =>
+        $"{source} must be host:port[,host:port or port], not '{text}'";
 }

@@ -5,14 +5,25 @@ namespace Ordo.Bench;
 /// <summary>What a benchmark under load was asked for.</summary>
 /// <param name="Rounds">How often each is run; the fastest counts.</param>
 /// <param name="Data">Where the data of its own cluster goes; null for the place of temporary data.</param>
-internal sealed record BenchOptions(IReadOnlyList<int> Callers, TimeSpan Time, TimeSpan WarmUp, int Rounds, string? Data)
+internal sealed record BenchOptions(
+    IReadOnlyList<int> Callers,
+    TimeSpan Time,
+    TimeSpan WarmUp,
+    int Rounds,
+    string? Data
+)
 {
-    /// <summary>The runs of one round. One caller is measured at the leader and at a follower, where there is one.</summary>
+    /// <summary>
+    /// The runs of one round. One caller is measured at the leader and at a follower, where there is one.
+    /// </summary>
     public IEnumerable<LoadPlan> Plans(int members)
     {
         foreach (var callers in Callers)
         {
-            string[] places = callers > 1 ? [LoadPlan.All] : members > 1 ? [LoadPlan.Leader, LoadPlan.Follower] : [LoadPlan.Leader];
+            string[] places =
+                callers > 1 ? [LoadPlan.All]
+                : members > 1 ? [LoadPlan.Leader, LoadPlan.Follower]
+                : [LoadPlan.Leader];
             foreach (var place in places)
             {
                 yield return new LoadPlan(callers, place, WarmUp, Time);
@@ -45,7 +56,11 @@ internal sealed class BestRuns(string name, ILoad load, int count)
 
     /// <summary>Makes all runs; each run of one load is followed by the same run of the next.</summary>
     public static async Task MeasureAsync(
-        BenchOptions options, IReadOnlyList<BestRuns> loads, ProgressLine progress, CancellationToken stop)
+        BenchOptions options,
+        IReadOnlyList<BestRuns> loads,
+        ProgressLine progress,
+        CancellationToken stop
+    )
     {
         var recorder = Recorder.For(options.WarmUp + options.Time, options.Callers.Max());
         foreach (var plan in options.Plans(loads[0].Members))

@@ -28,34 +28,53 @@ internal sealed record LoadResult(
     TimeSpan ClientCpu,
     long ClientBytes,
     string? Fault,
-    IReadOnlyList<string> Remarks)
+    IReadOnlyList<string> Remarks
+)
 {
     public double PerSecond => Requests / Seconds;
 }
 
 /// <summary>One run of callers against a cluster.</summary>
-/// <remarks>They go on without a break from the warm-up to the end, so that what is measured has no beginning of its own.</remarks>
+/// <remarks>
+/// They go on without a break from the warm-up to the end, so that what is measured has no beginning of its own.
+/// </remarks>
 internal sealed class LoadRun(ILoad load, Recorder recorder, TimeProvider clock)
 {
     private volatile bool _ends;
 
     /// <summary>Runs the plan and gives what came of it; what the recorder held before is forgotten.</summary>
-    /// <exception cref="CommandException">Nothing was answered, or the recorder was full before the warm-up ended.</exception>
-    public static async Task<LoadResult> RunAsync(ILoad load, LoadPlan plan, int step, Recorder recorder, TimeProvider clock, CancellationToken stop)
+    /// <exception cref="CommandException">
+    /// Nothing was answered, or the recorder was full before the warm-up ended.
+    /// </exception>
+    public static async Task<LoadResult> RunAsync(
+        ILoad load,
+        LoadPlan plan,
+        int step,
+        Recorder recorder,
+        TimeProvider clock,
+        CancellationToken stop
+    )
     {
         var leader = await load.LeaderAsync(stop);
         load.Costs(); // The first look has members compile for a second, which belongs into the warm-up.
         recorder.Clear();
         load.Begin();
         var run = new LoadRun(load, recorder, clock);
-        var calling = Task.WhenAll(Enumerable.Range(0, plan.Callers).Select(caller => Task.Run(() => run.CallAsync(run.MemberOf(plan.At, caller, leader)), stop)));
+        var calling = Task.WhenAll(
+            Enumerable
+                .Range(0, plan.Callers)
+                .Select(caller => Task.Run(() => run.CallAsync(run.MemberOf(plan.At, caller, leader)), stop))
+        );
         try
         {
             await run.WaitAsync(plan.WarmUp, calling, stop);
             var result = await run.MeasureAsync(plan, step, calling, stop);
             return plan.At == LoadPlan.All || await load.LeaderAsync(stop) == leader
                 ? result
-                : result with { Remarks = [.. result.Remarks, "another member leads now than at the beginning"] };
+                : result with
+                {
+                    Remarks = [.. result.Remarks, "another member leads now than at the beginning"],
+                };
         }
         finally
         {
@@ -69,7 +88,9 @@ internal sealed class LoadRun(ILoad load, Recorder recorder, TimeProvider clock)
     {
         if (recorder.IsFull)
         {
-            throw new CommandException($"{recorder.Count} requests were answered in the warm-up, and no more are kept: make --warm-up shorter.");
+            throw new CommandException(
+                $"{recorder.Count} requests were answered in the warm-up, and no more are kept: make --warm-up shorter."
+            );
         }
 
         var costsBefore = load.Costs();
@@ -77,7 +98,10 @@ internal sealed class LoadRun(ILoad load, Recorder recorder, TimeProvider clock)
         var (from, began) = (recorder.Count, Stopwatch.GetTimestamp());
         await WaitAsync(plan.Time, calling, stop);
         var (until, seconds) = (recorder.Count, Stopwatch.GetElapsedTime(began).TotalSeconds);
-        var (cpu, bytes) = (Environment.CpuUsage.TotalTime - cpuBefore, GC.GetTotalAllocatedBytes(precise: true) - bytesBefore);
+        var (cpu, bytes) = (
+            Environment.CpuUsage.TotalTime - cpuBefore,
+            GC.GetTotalAllocatedBytes(precise: true) - bytesBefore
+        );
         var costs = load.Costs();
         _ends = true;
         await calling;
@@ -87,19 +111,36 @@ internal sealed class LoadRun(ILoad load, Recorder recorder, TimeProvider clock)
         }
 
         var (p50, p99) = recorder.Percentiles(from, until);
-        return new LoadResult(plan, until - from, recorder.Count, seconds, p50, p99, costs - costsBefore, cpu, bytes, recorder.Fault(step), Shortened(plan, seconds));
+        return new LoadResult(
+            plan,
+            until - from,
+            recorder.Count,
+            seconds,
+            p50,
+            p99,
+            costs - costsBefore,
+            cpu,
+            bytes,
+            recorder.Fault(step),
+            Shortened(plan, seconds)
+        );
     }
 
-    private string[] Shortened(LoadPlan plan, double seconds) => recorder.IsFull
-        ? [$"it ended after {seconds:F1} of {plan.Time.TotalSeconds:0.###} s: no more than {recorder.Room} requests are kept"]
-        : [];
+    private string[] Shortened(LoadPlan plan, double seconds) =>
+        recorder.IsFull
+            ?
+            [
+                $"it ended after {seconds:F1} of {plan.Time.TotalSeconds:0.###} s: no more than {recorder.Room} requests are kept",
+            ]
+            : [];
 
-    private int MemberOf(string at, int caller, int leader) => at switch
-    {
-        LoadPlan.Leader => leader,
-        LoadPlan.Follower => (leader + 1) % load.Members,
-        _ => caller % load.Members,
-    };
+    private int MemberOf(string at, int caller, int leader) =>
+        at switch
+        {
+            LoadPlan.Leader => leader,
+            LoadPlan.Follower => (leader + 1) % load.Members,
+            _ => caller % load.Members,
+        };
 
     private async Task CallAsync(int member)
     {
@@ -121,7 +162,9 @@ internal sealed class LoadRun(ILoad load, Recorder recorder, TimeProvider clock)
         }
     }
 
-    /// <summary>Waits for the time to pass, or until the callers have ended: one has failed, or the recorder is full.</summary>
+    /// <summary>
+    /// Waits for the time to pass, or until the callers have ended: one has failed, or the recorder is full.
+    /// </summary>
     private async Task WaitAsync(TimeSpan time, Task calling, CancellationToken stop)
     {
         var first = await Task.WhenAny(calling, Task.Delay(time, clock, stop));

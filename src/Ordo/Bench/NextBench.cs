@@ -15,12 +15,21 @@ internal sealed record NextBenchResult(BestRuns Runs, IReadOnlyList<MemberUse> M
 internal static class NextBench
 {
     /// <summary>Measures a cluster of its own, which is gone afterwards.</summary>
-    public static async Task<NextBenchResult> RunAsync(BenchOptions options, int members, int count, CancellationToken stop)
+    public static async Task<NextBenchResult> RunAsync(
+        BenchOptions options,
+        int members,
+        int count,
+        CancellationToken stop
+    )
     {
         using var progress = new ProgressLine();
         progress.Show("starting the members");
         using var directory = TemporaryDirectory.Create(options.Data, mustBeDisk: true);
-        await using var cluster = await TemporaryCluster.StartAsync(Path.Combine(directory.Path, "ordo"), members, stop);
+        await using var cluster = await TemporaryCluster.StartAsync(
+            Path.Combine(directory.Path, "ordo"),
+            members,
+            stop
+        );
         try
         {
             var started = BenchMember.Of(cluster);
@@ -35,7 +44,11 @@ internal static class NextBench
 
     /// <summary>Measures a cluster that runs, and leaves nothing in it, however this ends.</summary>
     public static async Task<NextBenchResult> RunAsync(
-        BenchOptions options, IReadOnlyList<ApiServer> servers, int count, CancellationToken stop)
+        BenchOptions options,
+        IReadOnlyList<ApiServer> servers,
+        int count,
+        CancellationToken stop
+    )
     {
         ClusterClient.EnsureListening(servers);
         using var progress = new ProgressLine();
@@ -53,30 +66,45 @@ internal static class NextBench
     }
 
     private static async Task<NextBenchResult> MeasureAsync(
-        BenchOptions options, IReadOnlyList<BenchMember> members, OrdoLoad load, int count, ProgressLine progress, CancellationToken stop)
+        BenchOptions options,
+        IReadOnlyList<BenchMember> members,
+        OrdoLoad load,
+        int count,
+        ProgressLine progress,
+        CancellationToken stop
+    )
     {
         await load.LeaderAsync(stop);
         var before = members.Select(Use).ToList();
         var runs = new BestRuns("ordo", load, count);
         await BestRuns.MeasureAsync(options, [runs], progress, stop);
-        var uses = members.Select(Use).Zip(before, (now, then) => now with
-        {
-            Flushes = now.Flushes - then.Flushes,
-            FlushedBytes = now.FlushedBytes - then.FlushedBytes,
-        });
+        var uses = members
+            .Select(Use)
+            .Zip(before, (now, then) =>
+                now with
+                {
+                    Flushes = now.Flushes - then.Flushes,
+                    FlushedBytes = now.FlushedBytes - then.FlushedBytes,
+                }
+            );
         return new NextBenchResult(runs, [.. uses]);
 
         MemberUse Use(BenchMember member, int at)
         {
             var figures = OrdoLoad.MetricsOf(member);
             var fileSystem = OrdoLoad.FileSystemOf(figures);
-            TemporaryDirectory.EnsureDisk($"The data of {member.Server}", fileSystem, "measure members that have it on a real disk");
+            TemporaryDirectory.EnsureDisk(
+                $"The data of {member.Server}",
+                fileSystem,
+                "measure members that have it on a real disk"
+            );
             return new MemberUse(
                 load.Ids[at],
                 figures.GetValueOrDefault("ordo_flushes_total"),
                 figures.GetValueOrDefault("ordo_flushed_bytes_total"),
                 fileSystem,
-                figures.GetValueOrDefault("process_resident_memory_bytes"));
+                figures.GetValueOrDefault("process_resident_memory_bytes")
+            );
         }
     }
 }

@@ -20,27 +20,33 @@ internal static class NextBenchReport
                 $"{member.Flushes:F0}",
                 $"{member.FlushedBytes / Mega:F1}",
                 member.FileSystem ?? "-",
-                $"{member.ResidentBytes / Mebi:F0}");
+                $"{member.ResidentBytes / Mebi:F0}"
+            );
         }
 
         members.Write();
         WriteChecked(result.Runs);
     }
 
-    public static void WriteJson(NextBenchResult result) => Console.Out.WriteLine(JsonSerializer.Serialize(new
-    {
-        results = result.Runs.Rows.Select(run => Fields(run, result.Runs.Count)),
-        members = result.Members.Select(member => new
-        {
-            id = member.Id,
-            flushes = member.Flushes,
-            flushedBytes = member.FlushedBytes,
-            fileSystem = member.FileSystem,
-            residentBytes = member.ResidentBytes,
-        }),
-        checkedIds = result.Runs.CheckedIds,
-        faults = result.Runs.Faults,
-    }));
+    public static void WriteJson(NextBenchResult result) =>
+        Console.Out.WriteLine(
+            JsonSerializer.Serialize(
+                new
+                {
+                    results = result.Runs.Rows.Select(run => Fields(run, result.Runs.Count)),
+                    members = result.Members.Select(member => new
+                    {
+                        id = member.Id,
+                        flushes = member.Flushes,
+                        flushedBytes = member.FlushedBytes,
+                        fileSystem = member.FileSystem,
+                        residentBytes = member.ResidentBytes,
+                    }),
+                    checkedIds = result.Runs.CheckedIds,
+                    faults = result.Runs.Faults,
+                }
+            )
+        );
 
     /// <summary>The table of the runs, and what a reader of it has to know.</summary>
     public static void WriteRuns(BestRuns runs)
@@ -57,14 +63,17 @@ internal static class NextBenchReport
                 PerId(run.Members.Cpu?.TotalMicroseconds, "F1"),
                 PerId(run.Members.Bytes, "F0"),
                 PerId(run.ClientCpu.TotalMicroseconds, "F1"),
-                PerId(run.ClientBytes, "F0"));
+                PerId(run.ClientBytes, "F0")
+            );
 
-            string PerId(double? total, string format) => total is { } sum ? (sum / run.Requests / runs.Count).ToString(format) : "-";
+            string PerId(double? total, string format) =>
+                total is { } sum ? (sum / run.Requests / runs.Count).ToString(format) : "-";
         }
 
         table.Write();
         Console.Out.WriteLine(
-            "For each id: flushes, processor time and bytes allocated of all members; own: the same of this process, which called.");
+            "For each id: flushes, processor time and bytes allocated of all members; own: the same of this process, which called."
+        );
         foreach (var (run, remark) in runs.Rows.SelectMany(run => run.Remarks.Select(remark => (run, remark))))
         {
             Console.Out.WriteLine($"* {Callers(run.Plan)} callers: {remark}.");
@@ -103,7 +112,8 @@ internal static class NextBenchReport
     }
 
     /// <summary>How many callers there were, and where when it was one.</summary>
-    public static string Callers(LoadPlan plan) => plan.At == LoadPlan.All ? $"{plan.Callers}" : $"{plan.Callers} {plan.At}";
+    public static string Callers(LoadPlan plan) =>
+        plan.At == LoadPlan.All ? $"{plan.Callers}" : $"{plan.Callers} {plan.At}";
 
     private static double? Rounded(double? value) => value is { } number ? Math.Round(number, 3) : null;
 }

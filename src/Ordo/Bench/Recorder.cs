@@ -13,7 +13,8 @@ internal sealed class Recorder(int room, int callers)
     private int _count;
 
     /// <summary>One with room for all that callers get in some time, within limits.</summary>
-    public static Recorder For(TimeSpan time, int callers) => new((int)Math.Clamp(time.TotalSeconds * MostPerSecond, 1, MostKept), callers);
+    public static Recorder For(TimeSpan time, int callers) =>
+        new((int)Math.Clamp(time.TotalSeconds * MostPerSecond, 1, MostKept), callers);
 
     public int Count => Volatile.Read(ref _count);
     public int Room => room;
@@ -21,7 +22,9 @@ internal sealed class Recorder(int room, int callers)
 
     public void Clear() => _count = 0;
 
-    /// <summary>Keeps a number. False when there is no room for another one: the caller then asks for no more.</summary>
+    /// <summary>
+    /// Keeps a number. False when there is no room for another one: the caller then asks for no more.
+    /// </summary>
     public bool Add(long number, TimeSpan took)
     {
         var at = Interlocked.Increment(ref _count) - 1;
@@ -30,7 +33,9 @@ internal sealed class Recorder(int room, int callers)
         return at + 1 < room;
     }
 
-    /// <summary>The times below which half, and 99 of 100, of the requests from one count to another stayed. It sorts them.</summary>
+    /// <summary>
+    /// The times below which half, and 99 of 100, of the requests from one count to another stayed. It sorts them.
+    /// </summary>
     public (double P50Ms, double P99Ms) Percentiles(int from, int until)
     {
         if (until <= from)
@@ -43,7 +48,9 @@ internal sealed class Recorder(int room, int callers)
         return (Milliseconds(measured, 50), Milliseconds(measured, 99));
     }
 
-    /// <summary>What is wrong with the numbers; null when 1, 1 + step, 1 + 2·step, … came once each. It sorts them.</summary>
+    /// <summary>
+    /// What is wrong with the numbers; null when 1, 1 + step, 1 + 2·step, … came once each. It sorts them.
+    /// </summary>
     public string? Fault(int step)
     {
         var numbers = _numbers.AsSpan(0, _count);
@@ -63,5 +70,7 @@ internal sealed class Recorder(int room, int callers)
     }
 
     private static double Milliseconds(ReadOnlySpan<int> sorted, int percent) =>
-        TimeSpan.FromTicks(sorted[Math.Min(sorted.Length - 1, (int)((long)sorted.Length * percent / 100))]).TotalMilliseconds;
+        TimeSpan
+            .FromTicks(sorted[Math.Min(sorted.Length - 1, (int)((long)sorted.Length * percent / 100))])
+            .TotalMilliseconds;
 }

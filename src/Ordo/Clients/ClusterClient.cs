@@ -5,7 +5,9 @@ using Ordo.CommandLine;
 
 namespace Ordo.Clients;
 
-/// <summary>The client library for verbs: when nobody listens at any server they say so at once, where a program would wait.</summary>
+/// <summary>
+/// The client library for verbs: when nobody listens at any server they say so at once, where a program would wait.
+/// </summary>
 internal sealed class ClusterClient(IReadOnlyList<ApiServer> servers) : IAsyncDisposable
 {
     private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(2);
@@ -13,8 +15,15 @@ internal sealed class ClusterClient(IReadOnlyList<ApiServer> servers) : IAsyncDi
     private readonly OrdoClient _client = new(Credentials.Options(servers.Select(server => server.Url)));
     private bool _hasAnswered;
 
-    /// <exception cref="CommandException">It was refused, or nobody knows what became of it; the line says which.</exception>
-    public async Task<IdRange> NextAsync(string sequence, int count, string? key, CancellationToken cancellation = default)
+    /// <exception cref="CommandException">
+    /// It was refused, or nobody knows what became of it; the line says which.
+    /// </exception>
+    public async Task<IdRange> NextAsync(
+        string sequence,
+        int count,
+        string? key,
+        CancellationToken cancellation = default
+    )
     {
         if (!_hasAnswered)
         {
@@ -29,7 +38,9 @@ internal sealed class ClusterClient(IReadOnlyList<ApiServer> servers) : IAsyncDi
         }
         catch (OrdoException failure)
         {
-            throw failure is OrdoUnknownException ? new OutcomeUnknownException(failure.Message) : new CommandException(failure.Message);
+            throw failure is OrdoUnknownException
+                ? new OutcomeUnknownException(failure.Message)
+                : new CommandException(failure.Message);
         }
     }
 

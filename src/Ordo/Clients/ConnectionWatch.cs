@@ -3,7 +3,9 @@ using Ordo.Client;
 
 namespace Ordo.Clients;
 
-/// <summary>Which member the clients of this process talk to, as the library's meter tells with each connection it makes.</summary>
+/// <summary>
+/// Which member the clients of this process talk to, as the library's meter tells with each connection it makes.
+/// </summary>
 internal sealed class ConnectionWatch : IDisposable
 {
     private readonly MeterListener _listener = new();

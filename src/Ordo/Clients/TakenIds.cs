@@ -19,7 +19,11 @@ internal sealed record TakenIds(string Sequence, IdRange Ids, string? Key)
             {
                 KeyExpires = answer.GetProperty("keyExpires").GetDateTimeOffset(),
                 Date = answer.TryGetProperty("date", out var date) ? DateOnly.FromDateTime(date.GetDateTime()) : null,
-                Texts = answer.TryGetProperty("texts", out var texts) ? [.. texts.EnumerateArray().Select(text => text.GetString()!)] : answer.TryGetProperty("text", out var text) ? [text.GetString()!] : [],
+                Texts =
+                    answer.TryGetProperty("texts", out var texts)
+                        ? [.. texts.EnumerateArray().Select(text => text.GetString()!)]
+                    : answer.TryGetProperty("text", out var text) ? [text.GetString()!]
+                    : [],
             };
         }
         catch (Exception other) when (other is KeyNotFoundException or InvalidOperationException or FormatException)

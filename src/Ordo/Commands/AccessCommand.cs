@@ -12,7 +12,13 @@ internal static class AccessCommand
 {
     private static readonly string[] Rights = ["read", "take", "admin"];
 
-    public static Verb Create() => new("access", "Says who may do what. While there are no users, everybody may do everything.", "ordo access ls") { CreateList(), CreateGrant(), CreateRevoke() };
+    public static Verb Create() =>
+        new("access", "Says who may do what. While there are no users, everybody may do everything.", "ordo access ls")
+        {
+            CreateList(),
+            CreateGrant(),
+            CreateRevoke(),
+        };
 
     private static Verb CreateList()
     {
@@ -31,7 +37,11 @@ internal static class AccessCommand
             var table = new TextTable(["user", .. Rights, "token"]);
             foreach (var user in answer.List("users"))
             {
-                table.Add([user.Text("name"), .. Rights.Select(right => string.Join(' ', user.List(right).Select(prefix => $"{prefix}*"))), user.Text("hasToken") == "True" ? "yes" : "no"]);
+                table.Add([
+                    user.Text("name"),
+                    .. Rights.Select(right => string.Join(' ', user.List(right).Select(prefix => $"{prefix}*"))),
+                    user.Text("hasToken") == "True" ? "yes" : "no",
+                ]);
             }
 
             table.Write();
@@ -43,18 +53,33 @@ internal static class AccessCommand
     {
         var servers = ServerOption.Create();
         var name = NameArgument.OfUser("The user; whoever shows a certificate with this name is it, too.");
-        var rights = Rights.Select(right => new Option<string[]>($"--{right}")
-        {
-            Description = right switch
+        var rights = Rights
+            .Select(right => new Option<string[]>($"--{right}")
             {
-                "read" => "Look at sequences and topics whose names begin so; '' for all.",
-                "take" => "Also take ids and publish.",
-                _ => "Also create, change and remove; on all also change members and users.",
-            },
-            HelpName = "PREFIX",
-        }).ToArray();
-        var keeps = new Option<bool>("--keep-token") { Description = "Change the rights only; else the user gets a new token, which is printed once." };
-        var verb = new Verb("grant", "Gives a user rights instead of those it had, and a token.", "ordo access grant boss --admin ''", "ordo access grant shop --take shop. --read ''") { name, keeps, servers };
+                Description = right switch
+                {
+                    "read" => "Look at sequences and topics whose names begin so; '' for all.",
+                    "take" => "Also take ids and publish.",
+                    _ => "Also create, change and remove; on all also change members and users.",
+                },
+                HelpName = "PREFIX",
+            })
+            .ToArray();
+        var keeps = new Option<bool>("--keep-token")
+        {
+            Description = "Change the rights only; else the user gets a new token, which is printed once.",
+        };
+        var verb = new Verb(
+            "grant",
+            "Gives a user rights instead of those it had, and a token.",
+            "ordo access grant boss --admin ''",
+            "ordo access grant shop --take shop. --read ''"
+        )
+        {
+            name,
+            keeps,
+            servers,
+        };
         foreach (var right in rights)
         {
             verb.Add(right);
@@ -62,17 +87,30 @@ internal static class AccessCommand
 
         verb.SetAction(parsed =>
         {
-            var token = parsed.GetValue(keeps) ? null : $"ordo-{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(20))}";
-            var body = Rights.Zip(rights).ToDictionary(right => right.First, right => (object)(parsed.GetValue(right.Second) ?? []));
+            var token = parsed.GetValue(keeps)
+                ? null
+                : $"ordo-{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(20))}";
+            var body = Rights
+                .Zip(rights)
+                .ToDictionary(right => right.First, right => (object)(parsed.GetValue(right.Second) ?? []));
             if (token is not null)
             {
                 body["tokenSha256"] = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
             }
 
-            parsed.Client(servers).Send(new ApiRequest("PUT", $"/v1/access/{parsed.GetRequiredValue(name)}") { Body = JsonSerializer.Serialize(body) });
+            parsed
+                .Client(servers)
+                .Send(
+                    new ApiRequest("PUT", $"/v1/access/{parsed.GetRequiredValue(name)}")
+                    {
+                        Body = JsonSerializer.Serialize(body),
+                    }
+                );
             if (token is not null)
             {
-                ErrorLine.Tell($"the token of {parsed.GetRequiredValue(name)}, shown this once; give it as ORDO_TOKEN, or Ordo:Token in a program:");
+                ErrorLine.Tell(
+                    $"the token of {parsed.GetRequiredValue(name)}, shown this once; give it as ORDO_TOKEN, or Ordo:Token in a program:"
+                );
                 Console.Out.WriteLine(token);
             }
         });

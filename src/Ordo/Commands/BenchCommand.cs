@@ -17,19 +17,36 @@ internal static class BenchCommand
 
     public static Verb Create() => new("bench", "Measures on this machine.", "ordo bench next") { CreateNext() };
 
-    /// <summary>Gives a verb the options of all that measure under load, and what it does until a signal stops it.</summary>
+    /// <summary>
+    /// Gives a verb the options of all that measure under load, and what it does until a signal stops it.
+    /// </summary>
     /// <param name="run">Measures; the flag says whether JSON is wanted.</param>
-    public static Verb Measuring(Verb verb, int rounds, Func<ParseResult, BenchOptions, bool, CancellationToken, Task> run)
+    public static Verb Measuring(
+        Verb verb,
+        int rounds,
+        Func<ParseResult, BenchOptions, bool, CancellationToken, Task> run
+    )
     {
         var callers = new Option<IReadOnlyList<int>?>("--callers")
         {
-            Description = "How many callers ask at the same time; each number is a run of its own. 1,64,256 when it is not given. "
+            Description =
+                "How many callers ask at the same time; each number is a run of its own. 1,64,256 when it is not given. "
                 + $"[1 to {MaxCallers}]",
             HelpName = "N,…",
             CustomParser = ReadCallers,
         };
-        var seconds = VerbOptions.Seconds("--seconds", "How long each run is measured; 5 when it is not given.", 0.1, 600);
-        var warmUp = VerbOptions.Seconds("--warm-up", "How long each run goes on before that; 2 when it is not given.", 0, 600);
+        var seconds = VerbOptions.Seconds(
+            "--seconds",
+            "How long each run is measured; 5 when it is not given.",
+            0.1,
+            600
+        );
+        var warmUp = VerbOptions.Seconds(
+            "--warm-up",
+            "How long each run goes on before that; 2 when it is not given.",
+            0,
+            600
+        );
         var repeated = $"How often each run is repeated; the fastest counts. {rounds} when it is not given.";
         var times = VerbOptions.Number("--rounds", repeated, 1, 100);
         var (data, json) = (Data(), VerbOptions.Json());
@@ -45,7 +62,8 @@ internal static class BenchCommand
                 parsed.GetValue(seconds) ?? TimeSpan.FromSeconds(5),
                 parsed.GetValue(warmUp) ?? TimeSpan.FromSeconds(2),
                 (int)(parsed.GetValue(times) ?? rounds),
-                parsed.GetValue(data));
+                parsed.GetValue(data)
+            );
             return StoppableAsync(stop => run(parsed, options, parsed.GetValue(json), stop));
         });
         return verb;
@@ -54,11 +72,12 @@ internal static class BenchCommand
     public static Option<long?> Members() =>
         VerbOptions.Number("--members", "How many members its cluster gets; 3 when it is not given.", 1, MaxMembers);
 
-    public static Option<string> Data() => new("--data")
-    {
-        Description = "Where the data goes while it runs: a real disk. /var/tmp when it is not given.",
-        HelpName = "DIR",
-    };
+    public static Option<string> Data() =>
+        new("--data")
+        {
+            Description = "Where the data goes while it runs: a real disk. /var/tmp when it is not given.",
+            HelpName = "DIR",
+        };
 
     /// <summary>Runs until the end, or until a signal, which is a failure.</summary>
     public static async Task StoppableAsync(Func<CancellationToken, Task> run)
@@ -77,22 +96,34 @@ internal static class BenchCommand
     private static Verb CreateNext()
     {
         var members = Members();
-        var count = VerbOptions.Number("--count", "How many ids each request asks for; 1 when it is not given.", 1, SequenceRules.MaxCount);
+        var count = VerbOptions.Number(
+            "--count",
+            "How many ids each request asks for; 1 when it is not given.",
+            1,
+            SequenceRules.MaxCount
+        );
         var servers = ServerOption.Create();
-        servers.Description = "Measure the cluster with these API ports, and start none: host:port[,host:port or port].";
+        servers.Description =
+            "Measure the cluster with these API ports, and start none: host:port[,host:port or port].";
         var verb = new Verb(
             "next",
             "Measures ids a second and their latency, each id its own request and command, "
                 + "with member processes and callers on this machine. It checks that no id is lost or doubled.",
             "ordo bench next",
             "ordo bench next --callers 1,64,256 --seconds 5",
-            "ordo bench next --callers 64 --server 127.0.0.1:7410,7420,7430 --json")
+            "ordo bench next --callers 64 --server 127.0.0.1:7410,7420,7430 --json"
+        )
         {
-            members, count, servers,
+            members,
+            count,
+            servers,
         };
         verb.Validators.Add(result =>
         {
-            if (result.GetResult(servers) is not null && (result.GetResult(members) is not null || result.GetResult("--data") is not null))
+            if (
+                result.GetResult(servers) is not null
+                && (result.GetResult(members) is not null || result.GetResult("--data") is not null)
+            )
             {
                 result.AddError("--members and --data are for a cluster of its own: leave them out, or --server");
             }
@@ -115,7 +146,10 @@ internal static class BenchCommand
         var numbers = new List<int>();
         foreach (var part in text.Split(','))
         {
-            if (!int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number is < 1 or > MaxCallers)
+            if (
+                !int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+                || number is < 1 or > MaxCallers
+            )
             {
                 result.AddError($"--callers must be numbers from 1 to {MaxCallers}, such as 1,64,256, not '{text}'");
                 return null;

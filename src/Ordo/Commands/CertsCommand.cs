@@ -6,7 +6,9 @@ using Ordo.CommandLine;
 
 namespace Ordo.Commands;
 
-/// <summary><c>ordo certs dev</c>: an authority of one's own and certificates of it, to try TLS or for a closed network.</summary>
+/// <summary>
+/// <c>ordo certs dev</c>: an authority of one's own and certificates of it, to try TLS or for a closed network.
+/// </summary>
 internal static class CertsCommand
 {
     private const string ForServers = "1.3.6.1.5.5.7.3.1"; // RFC 5280, §4.2.1.12.
@@ -14,62 +16,112 @@ internal static class CertsCommand
     private const int AuthorityDays = 3650;
     private const int CertificateDays = 397; // What browsers take at most.
 
-    public static Verb Create() => new("certs", "Makes certificates for TLS.", "ordo certs dev --host 10.0.0.1") { CreateDev() };
+    public static Verb Create() =>
+        new("certs", "Makes certificates for TLS.", "ordo certs dev --host 10.0.0.1") { CreateDev() };
 
     private static Verb CreateDev()
     {
-        var directory = new Option<string>("--out") { Description = "Where the files go. An authority that is there goes on.", HelpName = "DIR", DefaultValueFactory = _ => "./ordo-certs" };
-        var hosts = new Option<string[]>("--host") { Description = "A name or an address of the member, besides localhost; may be given several times.", HelpName = "NAME", AllowMultipleArgumentsPerToken = true };
-        var name = new Option<string>("--name") { Description = "What the files of a member's certificate are called.", HelpName = "NAME", DefaultValueFactory = _ => "member" };
-        var user = new Option<string?>("--user") { Description = "A certificate for this user of the cluster instead, with which nobody can pose as a member.", HelpName = "USER" };
+        var directory = new Option<string>("--out")
+        {
+            Description = "Where the files go. An authority that is there goes on.",
+            HelpName = "DIR",
+            DefaultValueFactory = _ => "./ordo-certs",
+        };
+        var hosts = new Option<string[]>("--host")
+        {
+            Description = "A name or an address of the member, besides localhost; may be given several times.",
+            HelpName = "NAME",
+            AllowMultipleArgumentsPerToken = true,
+        };
+        var name = new Option<string>("--name")
+        {
+            Description = "What the files of a member's certificate are called.",
+            HelpName = "NAME",
+            DefaultValueFactory = _ => "member",
+        };
+        var user = new Option<string?>("--user")
+        {
+            Description = "A certificate for this user of the cluster instead, with which nobody can pose as a member.",
+            HelpName = "USER",
+        };
         var verb = new Verb(
             "dev",
             "Makes a local authority, and a certificate of it that members and clients can show.",
             "ordo certs dev --host ordo1.example --host 10.0.0.1",
-            "ordo certs dev --user shop")
+            "ordo certs dev --user shop"
+        )
         {
-            directory, hosts, name, user,
+            directory,
+            hosts,
+            name,
+            user,
         };
         verb.SetAction(parsed =>
         {
-            var (into, called) = (Path.GetFullPath(parsed.GetRequiredValue(directory)), parsed.GetValue(user) ?? parsed.GetRequiredValue(name));
+            var (into, called) = (
+                Path.GetFullPath(parsed.GetRequiredValue(directory)),
+                parsed.GetValue(user) ?? parsed.GetRequiredValue(name)
+            );
             if (called.Length == 0 || called == "authority" || called.AsSpan().IndexOfAnyExcept(Allowed) >= 0)
             {
-                throw new CommandException($"The name must be letters, digits, '.', '_' and '-', and not 'authority', which another file is called; it is '{called}'.", CommandException.Usage);
+                throw new CommandException(
+                    $"The name must be letters, digits, '.', '_' and '-', and not 'authority', which another file is called; it is '{called}'.",
+                    CommandException.Usage
+                );
             }
 
-            if (parsed.GetValue(hosts)?.FirstOrDefault(host => Uri.CheckHostName(host) == UriHostNameType.Unknown) is { } wrong)
+            if (
+                parsed.GetValue(hosts)?.FirstOrDefault(host => Uri.CheckHostName(host) == UriHostNameType.Unknown) is
+                { } wrong
+            )
             {
-                throw new CommandException($"--host must be a name or an address, without a port, not '{wrong}'.", CommandException.Usage);
+                throw new CommandException(
+                    $"--host must be a name or an address, without a port, not '{wrong}'.",
+                    CommandException.Usage
+                );
             }
 
             try
             {
                 Directory.CreateDirectory(into);
                 using var authority = AuthorityIn(into);
-                Certify(authority, into, called, parsed.GetValue(user) is null ? ["localhost", "127.0.0.1", .. parsed.GetValue(hosts) ?? []] : []);
+                Certify(
+                    authority,
+                    into,
+                    called,
+                    parsed.GetValue(user) is null ? ["localhost", "127.0.0.1", .. parsed.GetValue(hosts) ?? []] : []
+                );
             }
-            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CryptographicException)
+            catch (Exception failure)
+                when (failure is IOException or UnauthorizedAccessException or CryptographicException)
             {
-                throw new CommandException($"No certificate was made: {failure.Message.ReplaceLineEndings(" ").TrimEnd('.')}.");
+                throw new CommandException(
+                    $"No certificate was made: {failure.Message.ReplaceLineEndings(" ").TrimEnd('.')}."
+                );
             }
 
             var certificate = Path.Combine(into, called);
             Console.Out.WriteLine($"made {certificate}.pem and {certificate}.key, of the authority in {into}");
             if (parsed.GetValue(user) is not null)
             {
-                Console.Out.WriteLine($"for the verbs: export ORDO_CERTIFICATE={certificate}.pem ORDO_CERTIFICATE_KEY={certificate}.key SSL_CERT_FILE={Path.Combine(into, "authority.pem")}");
+                Console.Out.WriteLine(
+                    $"for the verbs: export ORDO_CERTIFICATE={certificate}.pem ORDO_CERTIFICATE_KEY={certificate}.key SSL_CERT_FILE={Path.Combine(into, "authority.pem")}"
+                );
                 return;
             }
 
             Console.Out.WriteLine("for a member, in its ordo.json:");
-            Console.Out.WriteLine($$"""  "tls": { "certificate": "{{certificate}}.pem", "key": "{{certificate}}.key", "authority": "{{Path.Combine(into, "authority.pem")}}" }""");
+            Console.Out.WriteLine(
+                $$"""  "tls": { "certificate": "{{certificate}}.pem", "key": "{{certificate}}.key", "authority": "{{Path.Combine(into, "authority.pem")}}" }"""
+            );
             Console.Out.WriteLine($"for the verbs: export SSL_CERT_FILE={Path.Combine(into, "authority.pem")}");
         });
         return verb;
     }
 
-    private static readonly System.Buffers.SearchValues<char> Allowed = System.Buffers.SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
+    private static readonly System.Buffers.SearchValues<char> Allowed = System.Buffers.SearchValues.Create(
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+    );
 
     private static X509Certificate2 AuthorityIn(string directory)
     {
@@ -81,10 +133,22 @@ internal static class CertsCommand
 
         using var pair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=Ordo development authority", pair, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, hasPathLengthConstraint: true, pathLengthConstraint: 0, critical: true));
-        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
+        request.CertificateExtensions.Add(
+            new X509BasicConstraintsExtension(
+                certificateAuthority: true,
+                hasPathLengthConstraint: true,
+                pathLengthConstraint: 0,
+                critical: true
+            )
+        );
+        request.CertificateExtensions.Add(
+            new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true)
+        );
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
-        var authority = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddDays(AuthorityDays));
+        var authority = request.CreateSelfSigned(
+            DateTimeOffset.UtcNow.AddHours(-1),
+            DateTimeOffset.UtcNow.AddDays(AuthorityDays)
+        );
         Write(key, pair.ExportPkcs8PrivateKeyPem(), isSecret: true);
         Write(certificate, authority.ExportCertificatePem(), isSecret: false);
         return authority;
@@ -113,12 +177,37 @@ internal static class CertsCommand
             request.CertificateExtensions.Add(names.Build());
         }
 
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: false, hasPathLengthConstraint: false, pathLengthConstraint: 0, critical: true));
-        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
-        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(ForClients), .. hosts.Count > 0 ? [new Oid(ForServers)] : Array.Empty<Oid>()], critical: false));
-        request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(authority, includeKeyIdentifier: true, includeIssuerAndSerial: false));
+        request.CertificateExtensions.Add(
+            new X509BasicConstraintsExtension(
+                certificateAuthority: false,
+                hasPathLengthConstraint: false,
+                pathLengthConstraint: 0,
+                critical: true
+            )
+        );
+        request.CertificateExtensions.Add(
+            new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true)
+        );
+        request.CertificateExtensions.Add(
+            new X509EnhancedKeyUsageExtension(
+                [new Oid(ForClients), .. hosts.Count > 0 ? [new Oid(ForServers)] : Array.Empty<Oid>()],
+                critical: false
+            )
+        );
+        request.CertificateExtensions.Add(
+            X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
+                authority,
+                includeKeyIdentifier: true,
+                includeIssuerAndSerial: false
+            )
+        );
         var (until, last) = (DateTimeOffset.UtcNow.AddDays(CertificateDays), new DateTimeOffset(authority.NotAfter));
-        using var certificate = request.Create(authority, DateTimeOffset.UtcNow.AddHours(-1), until < last ? until : last, RandomNumberGenerator.GetBytes(16));
+        using var certificate = request.Create(
+            authority,
+            DateTimeOffset.UtcNow.AddHours(-1),
+            until < last ? until : last,
+            RandomNumberGenerator.GetBytes(16)
+        );
         Write(Path.Combine(directory, $"{name}.key"), pair.ExportPkcs8PrivateKeyPem(), isSecret: true);
         Write(Path.Combine(directory, $"{name}.pem"), certificate.ExportCertificatePem(), isSecret: false);
     }
@@ -131,7 +220,9 @@ internal static class CertsCommand
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
         if (!OperatingSystem.IsWindows())
         {
-            options.UnixCreateMode = isSecret ? UnixFileMode.UserRead | UnixFileMode.UserWrite : UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+            options.UnixCreateMode = isSecret
+                ? UnixFileMode.UserRead | UnixFileMode.UserWrite
+                : UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
         }
 
         using (var file = new StreamWriter(fresh, options))

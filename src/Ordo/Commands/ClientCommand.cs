@@ -5,7 +5,9 @@ using Ordo.CommandLine;
 
 namespace Ordo.Commands;
 
-/// <summary><c>ordo client</c>: asks for one id at a time, as typed (specs/s01 §6). It works in a terminal and with piped input.</summary>
+/// <summary>
+/// <c>ordo client</c>: asks for one id at a time, as typed (specs/s01 §6). It works in a terminal and with piped input.
+/// </summary>
 internal static class ClientCommand
 {
     private const string Prompt = "Type 'get' to trigger get_id() or 'quit' to exit: ";
@@ -25,16 +27,32 @@ internal static class ClientCommand
             "client",
             "Asks for one id at a time, as typed: 'get' or 'quit'. Each sends a key of its own, so that it counts once although it is sent again when an answer is lost.",
             "ordo client",
-            "printf 'get\\nget\\nquit\\n' | ordo client --sequence tickets")
+            "printf 'get\\nget\\nquit\\n' | ordo client --sequence tickets"
+        )
         {
-            sequence, servers, json,
+            sequence,
+            servers,
+            json,
         };
         verb.SetAction(parsed =>
-            RunAsync(parsed.ServersOf(servers), parsed.GetRequiredValue(sequence), parsed.GetValue(json), Console.In, Console.Out));
+            RunAsync(
+                parsed.ServersOf(servers),
+                parsed.GetRequiredValue(sequence),
+                parsed.GetValue(json),
+                Console.In,
+                Console.Out
+            )
+        );
         return verb;
     }
 
-    private static async Task<int> RunAsync(IReadOnlyList<ApiServer> servers, string sequence, bool json, TextReader input, TextWriter output)
+    private static async Task<int> RunAsync(
+        IReadOnlyList<ApiServer> servers,
+        string sequence,
+        bool json,
+        TextReader input,
+        TextWriter output
+    )
     {
         await using var client = new ClusterClient(servers);
         var failed = false;

@@ -4,7 +4,9 @@ using Ordo.CommandLine;
 namespace Ordo.Commands;
 
 /// <summary><c>ordo completion</c>: what a shell needs to complete this program's verbs and options.</summary>
-/// <remarks>The scripts ask the program itself, by the directive <c>[suggest]</c> of System.CommandLine, and so never grow old.</remarks>
+/// <remarks>
+/// The scripts ask the program itself, by the directive <c>[suggest]</c> of System.CommandLine, and so never grow old.
+/// </remarks>
 internal static class CompletionCommand
 {
     private static readonly string[] Shells = ["bash", "zsh", "pwsh"];
@@ -34,7 +36,9 @@ internal static class CompletionCommand
         compdef _ordo ordo
         """;
 
-    /// <summary>The position counts from the first thing typed, which may be another command. No test tries this script.</summary>
+    /// <summary>
+    /// The position counts from the first thing typed, which may be another command. No test tries this script.
+    /// </summary>
     private const string PowerShell = """
         # Completes ordo in PowerShell:  ordo completion pwsh | Out-String | Invoke-Expression
         Register-ArgumentCompleter -Native -CommandName ordo -ScriptBlock {
@@ -53,7 +57,9 @@ internal static class CompletionCommand
         {
             Description = "Which shell the script is for.",
             HelpName = string.Join('|', Shells),
-            CustomParser = VerbOptions.Checked(name => Shells.Contains(name) ? null : $"The shell must be {string.Join(" or ", Shells)}, not '{name}'"),
+            CustomParser = VerbOptions.Checked(name =>
+                Shells.Contains(name) ? null : $"The shell must be {string.Join(" or ", Shells)}, not '{name}'"
+            ),
         };
         shell.CompletionSources.Add(Shells);
         var verb = new Verb(
@@ -61,18 +67,21 @@ internal static class CompletionCommand
             "Prints a script that completes verbs and options of ordo in a shell.",
             "source <(ordo completion bash)",
             "source <(ordo completion zsh)",
-            "ordo completion pwsh | Out-String | Invoke-Expression")
+            "ordo completion pwsh | Out-String | Invoke-Expression"
+        )
         {
             shell,
         };
         verb.SetAction(parsed =>
         {
-            Console.Out.WriteLine(parsed.GetRequiredValue(shell) switch
-            {
-                "bash" => Bash,
-                "zsh" => Zsh,
-                _ => PowerShell,
-            });
+            Console.Out.WriteLine(
+                parsed.GetRequiredValue(shell) switch
+                {
+                    "bash" => Bash,
+                    "zsh" => Zsh,
+                    _ => PowerShell,
+                }
+            );
         });
         return verb;
     }

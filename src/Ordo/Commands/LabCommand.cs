@@ -14,8 +14,11 @@ internal static class LabCommand
 {
     private const int DefaultPort = 7480;
 
-    /// <summary>The page asks no other host for anything, and runs no other script than its own and the members' WebAssembly.</summary>
-    private const string Policy = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src 'self'; connect-src 'self'; style-src 'self'; img-src 'self' blob: data:; "
+    /// <summary>
+    /// The page asks no other host for anything, and runs no other script than its own and the members' WebAssembly.
+    /// </summary>
+    private const string Policy =
+        "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src 'self'; connect-src 'self'; style-src 'self'; img-src 'self' blob: data:; "
         + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
     public static Verb Create()
@@ -23,18 +26,26 @@ internal static class LabCommand
         var folder = new Argument<string?>("folder")
         {
             Arity = ArgumentArity.ZeroOrOne,
-            Description = "Where lab.zip of the release was unpacked. Not needed beside the sources: the page is built from them.",
+            Description =
+                "Where lab.zip of the release was unpacked. Not needed beside the sources: the page is built from them.",
             HelpName = "FOLDER",
         };
-        var port = VerbOptions.Number("--port", $"The port of the page on this machine; {DefaultPort} when it is not given.", 1, HostAndPort.MaxPort);
+        var port = VerbOptions.Number(
+            "--port",
+            $"The port of the page on this machine; {DefaultPort} when it is not given.",
+            1,
+            HostAndPort.MaxPort
+        );
         var verb = new Verb(
             "lab",
             "Serves a page in which a whole cluster runs in your browser: look at its messages, kill members, cut lines, go back in time.",
             "ordo lab",
             "ordo lab --port 8080",
-            "ordo lab ~/Downloads/lab")
+            "ordo lab ~/Downloads/lab"
+        )
         {
-            folder, port,
+            folder,
+            port,
         };
         verb.SetAction(parsed => RunAsync(parsed.GetValue(folder), (int)(parsed.GetValue(port) ?? DefaultPort)));
         return verb;
@@ -51,16 +62,20 @@ internal static class LabCommand
             ports.ListenWeb(new IPEndPoint(IPAddress.Loopback, port), $"port {port}");
             ports.Map(app =>
             {
-                app.Use(async (context, next) =>
-                {
-                    await page.CompleteAsync(context.Request.Path, stop.Token);
-                    await next(context);
-                });
-                app.UseFileServer(new FileServerOptions
-                {
-                    FileProvider = files,
-                    StaticFileOptions = { OnPrepareResponse = file => Head(file.Context.Response.Headers) },
-                });
+                app.Use(
+                    async (context, next) =>
+                    {
+                        await page.CompleteAsync(context.Request.Path, stop.Token);
+                        await next(context);
+                    }
+                );
+                app.UseFileServer(
+                    new FileServerOptions
+                    {
+                        FileProvider = files,
+                        StaticFileOptions = { OnPrepareResponse = file => Head(file.Context.Response.Headers) },
+                    }
+                );
             });
             await ports.StartAsync(stop.Token);
             Console.Out.WriteLine($"http://localhost:{port}/");

@@ -16,18 +16,43 @@ internal static class MemberVerbs
 
     private static readonly TimeSpan SilenceLimit = TimeSpan.FromSeconds(15); // For the start of a member, and a look at a large log.
 
-    public static IEnumerable<Verb> Create() => [CreateAdd(), CreateOther("promote"), CreateOther("remove"), CreateOther("replace")];
+    public static IEnumerable<Verb> Create() =>
+        [CreateAdd(), CreateOther("promote"), CreateOther("remove"), CreateOther("replace")];
 
     private static Verb CreateAdd()
     {
         var servers = ServerOption.Create();
-        var address = VerbOptions.Address("address", "Where the others reach the new member: the address of its peer port. Start it first.");
-        var learner = new Option<bool>("--learner") { Description = "It never votes: it has everything, answers reads, and slows nobody down." };
-        var verb = new Verb("add", "Has a new member join, and waits until it votes.", "ordo cluster add 10.0.0.4:7442", "ordo cluster add 10.0.0.5:7452 --learner") { address, learner, servers };
+        var address = VerbOptions.Address(
+            "address",
+            "Where the others reach the new member: the address of its peer port. Start it first."
+        );
+        var learner = new Option<bool>("--learner")
+        {
+            Description = "It never votes: it has everything, answers reads, and slows nobody down.",
+        };
+        var verb = new Verb(
+            "add",
+            "Has a new member join, and waits until it votes.",
+            "ordo cluster add 10.0.0.4:7442",
+            "ordo cluster add 10.0.0.5:7452 --learner"
+        )
+        {
+            address,
+            learner,
+            servers,
+        };
         verb.SetAction(parsed =>
         {
             var isLearner = parsed.GetValue(learner);
-            Follow(parsed, servers, Change(parsed, servers, JsonSerializer.Serialize(new { add = $"{parsed.GetRequiredValue(address)}", learner = isLearner })));
+            Follow(
+                parsed,
+                servers,
+                Change(
+                    parsed,
+                    servers,
+                    JsonSerializer.Serialize(new { add = $"{parsed.GetRequiredValue(address)}", learner = isLearner })
+                )
+            );
         });
         return verb;
     }
@@ -48,7 +73,9 @@ internal static class MemberVerbs
             var changed = Change(parsed, servers, $$"""{"{{name}}":{{parsed.GetRequiredValue(member)}}}""");
             if (name == "remove")
             {
-                Console.Out.WriteLine($"member {changed} was removed; its data stays where it is, and is of no use to the cluster any more");
+                Console.Out.WriteLine(
+                    $"member {changed} was removed; its data stays where it is, and is of no use to the cluster any more"
+                );
             }
             else
             {
@@ -74,7 +101,9 @@ internal static class MemberVerbs
             switch (role)
             {
                 case "awaited" when Stopwatch.GetElapsedTime(began) > Patience:
-                    Console.Out.WriteLine($"member {member} is awaited: start it with an empty directory, and it joins by itself");
+                    Console.Out.WriteLine(
+                        $"member {member} is awaited: start it with an empty directory, and it joins by itself"
+                    );
                     return;
                 case "gone":
                     throw new CommandException($"Member {member} was removed meanwhile.");
@@ -82,7 +111,9 @@ internal static class MemberVerbs
                     Console.Out.WriteLine($"member {member} is a learner");
                     return;
                 case "unreachable" when Stopwatch.GetElapsedTime(heard) > SilenceLimit:
-                    throw new CommandException($"Member {member} belongs to the cluster, but cannot be reached. See its log; it goes on by itself once it is there.");
+                    throw new CommandException(
+                        $"Member {member} belongs to the cluster, but cannot be reached. See its log; it goes on by itself once it is there."
+                    );
                 case not ("awaited" or "joining" or "unreachable"):
                     Console.Out.WriteLine($"member {member} votes");
                     return;
@@ -100,5 +131,6 @@ internal static class MemberVerbs
     }
 
     private static long Behind(JsonElement cluster, JsonElement row) =>
-        cluster.List("members").Max(member => member.GetProperty("applied").GetInt64()) - row.GetProperty("applied").GetInt64();
+        cluster.List("members").Max(member => member.GetProperty("applied").GetInt64())
+        - row.GetProperty("applied").GetInt64();
 }

@@ -20,14 +20,16 @@ internal static class NameArgument
 
     public static string? CheckReader(string? name) => Check(name, "reader");
 
-    private static string? Check(string? name, string of) => name is "." or ".." // Clients and servers take them out of every URL.
-        ? $"The {of} '{name}' cannot be asked for: that name cannot stand in a URL"
-        : SequenceName.Check(name, of);
+    private static string? Check(string? name, string of) =>
+        name is "." or ".." // Clients and servers take them out of every URL.
+            ? $"The {of} '{name}' cannot be asked for: that name cannot stand in a URL"
+            : SequenceName.Check(name, of);
 
-    private static Argument<string> Create(string called, string of, string description) => new(called)
-    {
-        Description = description,
-        HelpName = called.ToUpperInvariant(),
-        CustomParser = VerbOptions.Checked(name => Check(name, of)),
-    };
+    private static Argument<string> Create(string called, string of, string description) =>
+        new(called)
+        {
+            Description = description,
+            HelpName = called.ToUpperInvariant(),
+            CustomParser = VerbOptions.Checked(name => Check(name, of)),
+        };
 }

@@ -14,21 +14,40 @@ internal static class NextVerb
     public static Verb Create()
     {
         var name = NameArgument.OfSequence("The sequence; it is created when there is none.");
-        var count = VerbOptions.Number("--count", "How many ids; 1 when it is not given. At most 1000 with a format.", 1, SequenceRules.MaxCount);
+        var count = VerbOptions.Number(
+            "--count",
+            "How many ids; 1 when it is not given. At most 1000 with a format.",
+            1,
+            SequenceRules.MaxCount
+        );
         var key = new Option<string>("--key")
         {
-            Description = "The same key gives the same ids again, for 7 days unless the sequence says otherwise: a call that is repeated with it counts once.",
+            Description =
+                "The same key gives the same ids again, for 7 days unless the sequence says otherwise: a call that is repeated with it counts once.",
             HelpName = "KEY",
             CustomParser = VerbOptions.Checked(RequestKey.Check),
         };
         var date = new Option<string>("--date")
         {
-            Description = "For a sequence with a format: what the document is dated, such as 2026-12-31. In a terminal it is today when it is not given; scripts must say it.",
+            Description =
+                "For a sequence with a format: what the document is dated, such as 2026-12-31. In a terminal it is today when it is not given; scripts must say it.",
             HelpName = "DATE",
-            CustomParser = VerbOptions.Checked(static text => PeriodRule.TryReadDate(text, out var day) ? PeriodRule.Check(day) : $"--date must be a day that exists, such as 2026-12-31, not '{text}'"),
+            CustomParser = VerbOptions.Checked(static text =>
+                PeriodRule.TryReadDate(text, out var day)
+                    ? PeriodRule.Check(day)
+                    : $"--date must be a day that exists, such as 2026-12-31, not '{text}'"
+            ),
         };
-        var watch = new Option<bool>("--watch") { Description = "Ask on and on until Ctrl-C, and tell on standard error how it goes." };
-        var interval = VerbOptions.Seconds("--interval", "With --watch: how long to wait between an answer and the next request; 0.2 when it is not given.", 0, 3600);
+        var watch = new Option<bool>("--watch")
+        {
+            Description = "Ask on and on until Ctrl-C, and tell on standard error how it goes.",
+        };
+        var interval = VerbOptions.Seconds(
+            "--interval",
+            "With --watch: how long to wait between an answer and the next request; 0.2 when it is not given.",
+            0,
+            3600
+        );
         var servers = ServerOption.Create();
         var json = VerbOptions.Json();
         var verb = new Verb(
@@ -38,9 +57,17 @@ internal static class NextVerb
             "ordo next invoices --count 5",
             "ordo next invoices --key order-4711",
             "ordo next invoices --key order-4711 --date 2026-12-31",
-            "ordo next invoices --watch --interval 0.1")
+            "ordo next invoices --watch --interval 0.1"
+        )
         {
-            name, count, key, date, watch, interval, servers, json,
+            name,
+            count,
+            key,
+            date,
+            watch,
+            interval,
+            servers,
+            json,
         };
         verb.Validators.Add(result =>
         {
@@ -62,12 +89,24 @@ internal static class NextVerb
             var (sequence, ids) = (parsed.GetRequiredValue(name), (int)(parsed.GetValue(count) ?? 1));
             if (parsed.GetValue(watch))
             {
-                var plan = new WatchPlan(sequence, ids, parsed.GetValue(interval) ?? TimeSpan.FromSeconds(0.2), parsed.GetValue(json));
+                var plan = new WatchPlan(
+                    sequence,
+                    ids,
+                    parsed.GetValue(interval) ?? TimeSpan.FromSeconds(0.2),
+                    parsed.GetValue(json)
+                );
                 await WatchAsync(plan, parsed.ServersOf(servers));
             }
             else
             {
-                Take(parsed.Client(servers), sequence, ids, parsed.GetValue(key), parsed.GetValue(date), parsed.GetValue(json));
+                Take(
+                    parsed.Client(servers),
+                    sequence,
+                    ids,
+                    parsed.GetValue(key),
+                    parsed.GetValue(date),
+                    parsed.GetValue(json)
+                );
             }
         });
         return verb;
@@ -80,7 +119,8 @@ internal static class NextVerb
         {
             answer = client.SendOnce(Request(date), out sent);
         }
-        catch (RefusedException refused) when (refused.Code == "date-missing" && !Console.IsInputRedirected && !Console.IsOutputRedirected)
+        catch (RefusedException refused)
+            when (refused.Code == "date-missing" && !Console.IsInputRedirected && !Console.IsOutputRedirected)
         {
             // A person sits there, on whose wall hangs a calendar; a server has none.
             date = $"{DateTime.Today:yyyy-MM-dd}";
@@ -94,7 +134,11 @@ internal static class NextVerb
             ErrorLine.Tell($"the document must be dated {day:yyyy-MM-dd}");
         }
 
-        ApiRequest Request(string? day) => new("POST", $"/v1/sequences/{sequence}/next?count={count}{(day is null ? "" : $"&date={day}")}") { Key = key };
+        ApiRequest Request(string? day) =>
+            new("POST", $"/v1/sequences/{sequence}/next?count={count}{(day is null ? "" : $"&date={day}")}")
+            {
+                Key = key,
+            };
     }
 
     private static async Task WatchAsync(WatchPlan plan, IReadOnlyList<ApiServer> servers)
@@ -103,7 +147,14 @@ internal static class NextVerb
         using var connections = new ConnectionWatch();
         var counts = new WatchCounts(TimeProvider.System);
         await using var client = new ClusterClient(servers);
-        await new IdWatch(plan, token => client.NextAsync(plan.Sequence, plan.Count, key: null, token), connections, counts, Console.Out, TimeProvider.System).RunAsync(stop.Token);
+        await new IdWatch(
+            plan,
+            token => client.NextAsync(plan.Sequence, plan.Count, key: null, token),
+            connections,
+            counts,
+            Console.Out,
+            TimeProvider.System
+        ).RunAsync(stop.Token);
         ErrorLine.Tell(WatchLines.Summary(counts, connections.Reconnects));
     }
 }

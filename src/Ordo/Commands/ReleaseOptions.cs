@@ -5,20 +5,31 @@ using Ordo.State;
 
 namespace Ordo.Commands;
 
-/// <summary><c>--above</c>, <c>--advance</c> and <c>--as-is</c>: from where on the sequences of a restored cluster go on.</summary>
+/// <summary>
+/// <c>--above</c>, <c>--advance</c> and <c>--as-is</c>: from where on the sequences of a restored cluster go on.
+/// </summary>
 internal sealed class ReleaseOptions
 {
     private static readonly char[] Separators = ['=', ' ', '\t', ',', ';'];
 
     private readonly Option<string[]> _above = new("--above")
     {
-        Description = "The last id of a sequence that is in use: it goes on above it. With a format the last number as it is printed, one of each period. Or a file with such lines. Can be given again.",
+        Description =
+            "The last id of a sequence that is in use: it goes on above it. With a format the last number as it is printed, one of each period. Or a file with such lines. Can be given again.",
         HelpName = "NAME=ID|FILE",
         AllowMultipleArgumentsPerToken = false,
     };
 
-    private readonly Option<long?> _advance = VerbOptions.Number("--advance", "All others that the backup knows leave out so many ids.", 1, long.MaxValue);
-    private readonly Option<bool> _asIs = new("--as-is") { Description = "Nothing was given since the backup: all others go on as it says." };
+    private readonly Option<long?> _advance = VerbOptions.Number(
+        "--advance",
+        "All others that the backup knows leave out so many ids.",
+        1,
+        long.MaxValue
+    );
+    private readonly Option<bool> _asIs = new("--as-is")
+    {
+        Description = "Nothing was given since the backup: all others go on as it says.",
+    };
 
     public void AddTo(Verb verb)
     {
@@ -37,16 +48,22 @@ internal sealed class ReleaseOptions
             throw new CommandException("Give --advance or --as-is, not both.", CommandException.Usage);
         }
 
-        var releases = (parsed.GetValue(_above) ?? []).SelectMany(Read).GroupBy(last => last.Name, last => last.Number).Select(Release).ToList();
+        var releases = (parsed.GetValue(_above) ?? [])
+            .SelectMany(Read)
+            .GroupBy(last => last.Name, last => last.Number)
+            .Select(Release)
+            .ToList();
 
         return advance is null && !asIs ? releases : [.. releases, new ReleaseCommand("", Advance: advance ?? 0)];
     }
 
     /// <summary>What a release did, for people.</summary>
     public static string Told(ReleaseCommand release) =>
-        release.Numbers.Count > 0 ? $"{release.Name} goes on above {string.Join(" and ", release.Numbers)}; its other periods are closed until you name their last numbers, or run 'ordo seq close {release.Name} PERIOD --reopen'"
+        release.Numbers.Count > 0
+            ? $"{release.Name} goes on above {string.Join(" and ", release.Numbers)}; its other periods are closed until you name their last numbers, or run 'ordo seq close {release.Name} PERIOD --reopen'"
         : release.Name.Length > 0 ? $"{release.Name} goes on"
-        : release.Advance > 0 ? "all sequences of the backup go on; names that it does not know, and numbers with a format, wait for --above, or for --as-is"
+        : release.Advance > 0
+            ? "all sequences of the backup go on; names that it does not know, and numbers with a format, wait for --above, or for --as-is"
         : "all sequences go on";
 
     private static IEnumerable<(string Name, string Number)> Read(string text)
@@ -66,15 +83,22 @@ internal sealed class ReleaseOptions
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new CommandException($"--above must be NAME=ID or a file with such lines, not '{text}'.", CommandException.Usage);
+            throw new CommandException(
+                $"--above must be NAME=ID or a file with such lines, not '{text}'.",
+                CommandException.Usage
+            );
         }
     }
 
-    /// <summary>Digits alone are an id, and the cluster knows whether they are a printed number. With a format there may be one of each
-    /// period.</summary>
+    /// <summary>Digits alone are an id, and the cluster knows whether they are a printed number. With a format there
+    /// may be one of each period.</summary>
     private static ReleaseCommand Release(IGrouping<string, string> last)
     {
-        if (!last.All(static number => long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && $"{id}" == number))
+        if (
+            !last.All(static number =>
+                long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && $"{id}" == number
+            )
+        )
         {
             return new ReleaseCommand(last.Key) { Numbers = [.. last] };
         }
@@ -87,8 +111,14 @@ internal sealed class ReleaseOptions
     private static (string Name, string Number) ReadLine(string line, string where)
     {
         var parts = line.Split(Separators, 2, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        return parts.Length == 2 && parts[1].Any(char.IsAsciiDigit) && new ReleaseCommand(parts[0]) { Numbers = [parts[1]] }.Check() is null
+        return
+            parts.Length == 2
+            && parts[1].Any(char.IsAsciiDigit)
+            && new ReleaseCommand(parts[0]) { Numbers = [parts[1]] }.Check() is null
             ? (parts[0], parts[1])
-            : throw new CommandException($"{where} must be NAME=ID, the name of a sequence and its last id or number in use, not '{line}'.", CommandException.Usage);
+            : throw new CommandException(
+                $"{where} must be NAME=ID, the name of a sequence and its last id or number in use, not '{line}'.",
+                CommandException.Usage
+            );
     }
 }

@@ -11,7 +11,10 @@ internal static class RemovalVerb
     /// <param name="parts">What goes with it.</param>
     public static Verb Create(string kind, string parts, Argument<string> name, string description, string example)
     {
-        var yes = new Option<bool>("--yes") { Description = "Remove it without being asked for its name once more; scripts need it." };
+        var yes = new Option<bool>("--yes")
+        {
+            Description = "Remove it without being asked for its name once more; scripts need it.",
+        };
         var servers = ServerOption.Create();
         var json = VerbOptions.Json();
         var verb = new Verb("rm", description, example, $"{example} --yes") { name, yes, servers, json };

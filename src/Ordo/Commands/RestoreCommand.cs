@@ -9,7 +9,9 @@ using Ordo.Storage;
 
 namespace Ordo.Commands;
 
-/// <summary><c>ordo restore</c> and <c>ordo cluster recover</c>: a new cluster from a backup, or from what one member has left.</summary>
+/// <summary>
+/// <c>ordo restore</c> and <c>ordo cluster recover</c>: a new cluster from a backup, or from what one member has left.
+/// </summary>
 internal static class RestoreCommand
 {
     public static Verb Create()
@@ -21,35 +23,69 @@ internal static class RestoreCommand
                 "Makes a new cluster from a backup. Its sequences give no ids before you say from where on.",
                 "ordo restore ordo.backup --data ordo-restored",
                 "ordo restore ordo.backup --data ordo-restored --above invoices=1236 --advance 10000",
-                "ordo restore ordo.backup --config ordo.json --member 1 --data /var/lib/ordo"),
+                "ordo restore ordo.backup --config ordo.json --member 1 --data /var/lib/ordo"
+            ),
             file,
             path =>
             {
                 using var backup = File.OpenRead(path);
                 return BackupFile.Read(backup);
-            });
+            }
+        );
     }
 
     /// <summary>For a cluster that has lost its majority for good.</summary>
     public static Verb CreateRecover()
     {
-        var directory = new Argument<string>("directory") { Description = "The data of the member that is left, which is stopped. It stays, with a note that it was opened.", HelpName = "DIR" };
+        var directory = new Argument<string>("directory")
+        {
+            Description =
+                "The data of the member that is left, which is stopped. It stays, with a note that it was opened.",
+            HelpName = "DIR",
+        };
         return Create(
             new Verb(
                 "recover",
                 "Makes a new cluster from the data of one member, when a majority is lost for good.",
-                "ordo cluster recover ordo-data/member-2 --data ordo-recovered"),
+                "ordo cluster recover ordo-data/member-2 --data ordo-recovered"
+            ),
             directory,
-            MemberDirectory.Recover);
+            MemberDirectory.Recover
+        );
     }
 
     private static Verb Create(Verb verb, Argument<string> source, Func<string, (Guid, OrdoState)> read)
     {
-        var data = new Option<string>("--data") { Description = "An empty directory: for the whole cluster, which 'ordo up' then runs, or with --config for its first member.", HelpName = "DIR", Required = true };
-        var members = VerbOptions.Number("--members", "How many members the new cluster gets; 3 when it is not given.", 1, 9);
-        var basePort = VerbOptions.Number("--base-port", "Member i listens from this port + 10·i on; 7400 when it is not given.", 1, 65_000);
-        var config = new Option<string?>("--config") { Description = "The ordo.json of members that 'ordo serve' runs on machines of their own.", HelpName = "FILE" };
-        var member = VerbOptions.Number("--member", "With --config: who begins; the first one when it is not given. The others start with empty directories.", 1, ClusterFile.MaxMembers);
+        var data = new Option<string>("--data")
+        {
+            Description =
+                "An empty directory: for the whole cluster, which 'ordo up' then runs, or with --config for its first member.",
+            HelpName = "DIR",
+            Required = true,
+        };
+        var members = VerbOptions.Number(
+            "--members",
+            "How many members the new cluster gets; 3 when it is not given.",
+            1,
+            9
+        );
+        var basePort = VerbOptions.Number(
+            "--base-port",
+            "Member i listens from this port + 10·i on; 7400 when it is not given.",
+            1,
+            65_000
+        );
+        var config = new Option<string?>("--config")
+        {
+            Description = "The ordo.json of members that 'ordo serve' runs on machines of their own.",
+            HelpName = "FILE",
+        };
+        var member = VerbOptions.Number(
+            "--member",
+            "With --config: who begins; the first one when it is not given. The others start with empty directories.",
+            1,
+            ClusterFile.MaxMembers
+        );
         var releases = new ReleaseOptions();
         verb.Add(source);
         Array.ForEach<Option>([data, members, basePort, config, member], verb.Add);
@@ -57,22 +93,40 @@ internal static class RestoreCommand
         verb.SetAction(parsed =>
         {
             var path = parsed.GetValue(config);
-            if (path is null ? parsed.GetValue(member) is not null : parsed.GetValue(members) is not null || parsed.GetValue(basePort) is not null)
+            if (
+                path is null
+                    ? parsed.GetValue(member) is not null
+                    : parsed.GetValue(members) is not null || parsed.GetValue(basePort) is not null
+            )
             {
-                throw new CommandException(path is null ? "--member goes with --config." : "--config says how many members there are, and their ports: leave --members and --base-port out.", CommandException.Usage);
+                throw new CommandException(
+                    path is null
+                        ? "--member goes with --config."
+                        : "--config says how many members there are, and their ports: leave --members and --base-port out.",
+                    CommandException.Usage
+                );
             }
 
             var said = releases.Of(parsed);
             Restore(() => read(parsed.GetRequiredValue(source)), TargetOf, said);
 
-            Target TargetOf() => path is null
-                ? Target.ForUp(parsed.GetRequiredValue(data), (int)(parsed.GetValue(members) ?? 3), (int)(parsed.GetValue(basePort) ?? ClusterFile.DefaultBasePort))
-                : Target.ForServe(parsed.GetRequiredValue(data), path, (int?)parsed.GetValue(member));
+            Target TargetOf() =>
+                path is null
+                    ? Target.ForUp(
+                        parsed.GetRequiredValue(data),
+                        (int)(parsed.GetValue(members) ?? 3),
+                        (int)(parsed.GetValue(basePort) ?? ClusterFile.DefaultBasePort)
+                    )
+                    : Target.ForServe(parsed.GetRequiredValue(data), path, (int?)parsed.GetValue(member));
         });
         return verb;
     }
 
-    private static void Restore(Func<(Guid Cluster, OrdoState State)> read, Func<Target> to, IReadOnlyList<ReleaseCommand> releases)
+    private static void Restore(
+        Func<(Guid Cluster, OrdoState State)> read,
+        Func<Target> to,
+        IReadOnlyList<ReleaseCommand> releases
+    )
     {
         try
         {
@@ -81,9 +135,19 @@ internal static class RestoreCommand
             var (from, state) = read();
             var taken = DateTimeOffset.FromUnixTimeMilliseconds(state.TimeMs);
             var others = target.Cluster.Members.Select(member => member.Id).Where(id => id != target.Member);
-            var roster = RestoredCluster.Begin(state, new MemberId(target.Member), others, target.IsSecure, releases, DateTimeOffset.UtcNow, target.Carried);
+            var roster = RestoredCluster.Begin(
+                state,
+                new MemberId(target.Member),
+                others,
+                target.IsSecure,
+                releases,
+                DateTimeOffset.UtcNow,
+                target.Carried
+            );
             target.Write(roster, state);
-            Console.Out.WriteLine($"restored cluster {from} as of {taken:yyyy-MM-dd HH:mm:ss} UTC as the new cluster {roster.Cluster}");
+            Console.Out.WriteLine(
+                $"restored cluster {from} as of {taken:yyyy-MM-dd HH:mm:ss} UTC as the new cluster {roster.Cluster}"
+            );
             Console.Out.WriteLine($"run it: {target.Advice}");
             foreach (var release in releases)
             {
@@ -92,10 +156,21 @@ internal static class RestoreCommand
 
             if (!releases.Any(release => release.Name.Length == 0))
             {
-                Console.Out.WriteLine("then let sequences go on: ordo seq release --above NAME=ID (the last one in use), --advance N or --as-is");
+                Console.Out.WriteLine(
+                    "then let sequences go on: ordo seq release --above NAME=ID (the last one in use), --advance N or --as-is"
+                );
             }
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException or StateCorruptException or MemberInvariantException or StorageException or ConfigurationException)
+        catch (Exception failure)
+            when (failure
+                    is IOException
+                        or UnauthorizedAccessException
+                        or InvalidDataException
+                        or StateCorruptException
+                        or MemberInvariantException
+                        or StorageException
+                        or ConfigurationException
+            )
         {
             throw new CommandException($"Nothing was restored: {failure.Message}");
         }
@@ -105,15 +180,35 @@ internal static class RestoreCommand
     /// <param name="Data">What was given; nothing may be in it.</param>
     /// <param name="Own">The directory of the member that begins.</param>
     /// <param name="IsSecure">Whether its members have certificates for each other.</param>
-    /// <param name="Carried">The name of a cluster that an etcd orders for, which may be empty; null for others.</param>
+    /// <param name="Carried">
+    /// The name of a cluster that an etcd orders for, which may be empty; null for others.
+    /// </param>
     /// <param name="Path">The <c>ordo.json</c> that is to be written; null for one that is there.</param>
-    private sealed record Target(string Data, ClusterFile Cluster, int Member, string Own, bool IsSecure, string? Carried, string? Path, string Advice)
+    private sealed record Target(
+        string Data,
+        ClusterFile Cluster,
+        int Member,
+        string Own,
+        bool IsSecure,
+        string? Carried,
+        string? Path,
+        string Advice
+    )
     {
         public static Target ForUp(string data, int members, int basePort)
         {
             var cluster = ClusterFile.Create(members, basePort);
             var path = System.IO.Path.Combine(System.IO.Path.GetFullPath(data), ClusterFile.FileName);
-            return new Target(data, cluster, cluster.Members[0].Id, ClusterFile.DataDirectory(path, cluster.Members[0]), IsSecure: false, Carried: null, path, $"ordo up --data {data}");
+            return new Target(
+                data,
+                cluster,
+                cluster.Members[0].Id,
+                ClusterFile.DataDirectory(path, cluster.Members[0]),
+                IsSecure: false,
+                Carried: null,
+                path,
+                $"ordo up --data {data}"
+            );
         }
 
         public static Target ForServe(string data, string config, int? member)
@@ -122,8 +217,15 @@ internal static class RestoreCommand
             var first = member ?? cluster.Members[0].Id;
             var options = ServerConfiguration.Read(config, [new("member", $"{first}")]).ToOptions();
             return new Target(
-                data, cluster, first, System.IO.Path.GetFullPath(data), options.Tls.Authority.Length > 0, options.Order == "etcd" ? options.ClusterName : null, Path: null,
-                $"ordo serve --config {config} --member {first} --data {data}; then the others, each with an empty directory");
+                data,
+                cluster,
+                first,
+                System.IO.Path.GetFullPath(data),
+                options.Tls.Authority.Length > 0,
+                options.Order == "etcd" ? options.ClusterName : null,
+                Path: null,
+                $"ordo serve --config {config} --member {first} --data {data}; then the others, each with an empty directory"
+            );
         }
 
         public void RefuseUnlessEmpty()

@@ -16,16 +16,31 @@ internal static class ServeCommand
     {
         var config = new Option<string?>("--config")
         {
-            Description = "The ordo.json of the cluster; the one in this directory, if there is one, when it is not given.",
+            Description =
+                "The ordo.json of the cluster; the one in this directory, if there is one, when it is not given.",
             HelpName = "FILE",
         };
         var member = new Option<string?>("--member") { Description = "Which of its members this is.", HelpName = "N" };
-        var data = new Option<string?>("--data") { Description = "This member's data, instead of the directory in the file.", HelpName = "DIR" };
+        var data = new Option<string?>("--data")
+        {
+            Description = "This member's data, instead of the directory in the file.",
+            HelpName = "DIR",
+        };
         var bootstrap = new Option<bool>("--bootstrap") { Description = "Take part in forming a new cluster." };
-        var insecure = new Option<bool>("--insecure") { Description = "Let a new cluster listen to others without TLS and an admin." };
-        var order = new Option<string?>("--order") { Description = "Who orders: members (the default), or etcd.", HelpName = "WHO" };
+        var insecure = new Option<bool>("--insecure")
+        {
+            Description = "Let a new cluster listen to others without TLS and an admin.",
+        };
+        var order = new Option<string?>("--order")
+        {
+            Description = "Who orders: members (the default), or etcd.",
+            HelpName = "WHO",
+        };
         var etcd = new Option<string?>("--etcd") { Description = "The etcd that orders.", HelpName = "HOST:PORT,..." };
-        var print = new Option<bool>("--print-config") { Description = "Print each effective value and its origin, and end." };
+        var print = new Option<bool>("--print-config")
+        {
+            Description = "Print each effective value and its origin, and end.",
+        };
         var set = new Option<List<KeyValuePair<string, string?>>?>("--set")
         {
             Description = "Any other key, for instance election:timeoutMinMs=500.",
@@ -34,34 +49,57 @@ internal static class ServeCommand
         };
         var json = VerbOptions.Json();
         var withParent = ParentPipe.CreateOption();
-        var command = new Verb("serve", "Runs one member.", "ordo serve --config ordo-data/ordo.json --member 2", "ordo serve --config ordo.json --member 2 --bootstrap --order etcd --etcd 10.0.0.1:2379,10.0.0.2:2379")
+        var command = new Verb(
+            "serve",
+            "Runs one member.",
+            "ordo serve --config ordo-data/ordo.json --member 2",
+            "ordo serve --config ordo.json --member 2 --bootstrap --order etcd --etcd 10.0.0.1:2379,10.0.0.2:2379"
+        )
         {
-            config, member, data, bootstrap, insecure, order, etcd, print, set, json, withParent,
+            config,
+            member,
+            data,
+            bootstrap,
+            insecure,
+            order,
+            etcd,
+            print,
+            set,
+            json,
+            withParent,
         };
-        command.SetAction(async (parsed, _) =>
-        {
-            var values = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
-            Add("member", parsed.GetValue(member));
-            Add("data", parsed.GetValue(data));
-            Add("bootstrap", parsed.GetValue(bootstrap) ? "true" : null);
-            Add("insecure", parsed.GetValue(insecure) ? "true" : null);
-            Add(Settings.Order.Key, parsed.GetValue(order));
-            Add(Settings.EtcdServers.Key, parsed.GetValue(etcd));
-            foreach (var (key, value) in parsed.GetValue(set) ?? [])
+        command.SetAction(
+            async (parsed, _) =>
             {
-                Add(key, value);
-            }
-
-            return await RunAsync(parsed.GetValue(config), values, parsed.GetValue(print), parsed.GetValue(json), parsed.GetValue(withParent));
-
-            void Add(string key, string? value)
-            {
-                if (value is not null)
+                var values = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
+                Add("member", parsed.GetValue(member));
+                Add("data", parsed.GetValue(data));
+                Add("bootstrap", parsed.GetValue(bootstrap) ? "true" : null);
+                Add("insecure", parsed.GetValue(insecure) ? "true" : null);
+                Add(Settings.Order.Key, parsed.GetValue(order));
+                Add(Settings.EtcdServers.Key, parsed.GetValue(etcd));
+                foreach (var (key, value) in parsed.GetValue(set) ?? [])
                 {
-                    values[key] = value;
+                    Add(key, value);
+                }
+
+                return await RunAsync(
+                    parsed.GetValue(config),
+                    values,
+                    parsed.GetValue(print),
+                    parsed.GetValue(json),
+                    parsed.GetValue(withParent)
+                );
+
+                void Add(string key, string? value)
+                {
+                    if (value is not null)
+                    {
+                        values[key] = value;
+                    }
                 }
             }
-        });
+        );
         return command;
     }
 
@@ -83,7 +121,13 @@ internal static class ServeCommand
         return pairs;
     }
 
-    private static async Task<int> RunAsync(string? config, Dictionary<string, string?> values, bool printOnly, bool json, bool isChild)
+    private static async Task<int> RunAsync(
+        string? config,
+        Dictionary<string, string?> values,
+        bool printOnly,
+        bool json,
+        bool isChild
+    )
     {
         try
         {
@@ -92,7 +136,10 @@ internal static class ServeCommand
             if (!printOnly)
             {
                 var options = configuration.ToOptions();
-                Action<Listening> listens = isChild ? _ => { } : json ? TellAsJson : Tell;
+                Action<Listening> listens =
+                    isChild ? _ => { }
+                    : json ? TellAsJson
+                    : Tell;
                 listens += _ => new SystemdNotifier().Notify(ServiceState.Ready); // Says nothing where no systemd waits for it.
                 return await ServerProcess.RunAsync(options, listens, ParentPipe.Watch(isChild));
             }
@@ -110,13 +157,32 @@ internal static class ServeCommand
         Console.Error.WriteLine($"ordo: member {at.Member} listens at {at.Api} (API) and {at.Peers} (other members)");
 
     private static void TellAsJson(Listening at) =>
-        Console.Out.WriteLine(JsonSerializer.Serialize(new { @event = "listening", member = at.Member, api = at.Api, peers = at.Peers }));
+        Console.Out.WriteLine(
+            JsonSerializer.Serialize(
+                new
+                {
+                    @event = "listening",
+                    member = at.Member,
+                    api = at.Api,
+                    peers = at.Peers,
+                }
+            )
+        );
 
     private static void Print(IReadOnlyList<EffectiveValue> values, bool json)
     {
         if (json)
         {
-            Console.Out.WriteLine(JsonSerializer.Serialize(values.Select(value => new { key = value.Key, value = value.Value, origin = value.Origin })));
+            Console.Out.WriteLine(
+                JsonSerializer.Serialize(
+                    values.Select(value => new
+                    {
+                        key = value.Key,
+                        value = value.Value,
+                        origin = value.Origin,
+                    })
+                )
+            );
             return;
         }
 

@@ -5,7 +5,9 @@ using Ordo.Storage;
 
 namespace Ordo.Commands;
 
-/// <summary><c>ordo wal DIR|FILE</c>: prints the log of a member as text. It only reads, so that the member may be running.</summary>
+/// <summary>
+/// <c>ordo wal DIR|FILE</c>: prints the log of a member as text. It only reads, so that the member may be running.
+/// </summary>
 internal static class WalCommand
 {
     private const string Advice = "Give the directory of one member's data, such as ordo-data/member-1.";
@@ -23,11 +25,16 @@ internal static class WalCommand
             "wal",
             "Prints the log of a member as text, without touching it.",
             "ordo wal ordo-data/member-1",
-            "ordo wal ordo-data/member-1/wal-0000000000000001.log --limit 10")
+            "ordo wal ordo-data/member-1/wal-0000000000000001.log --limit 10"
+        )
         {
-            path, limit, json,
+            path,
+            limit,
+            json,
         };
-        verb.SetAction(parsed => Print(parsed.GetRequiredValue(path), parsed.GetValue(limit) ?? long.MaxValue, parsed.GetValue(json)));
+        verb.SetAction(parsed =>
+            Print(parsed.GetRequiredValue(path), parsed.GetValue(limit) ?? long.MaxValue, parsed.GetValue(json))
+        );
         return verb;
     }
 
@@ -44,7 +51,9 @@ internal static class WalCommand
         LogWriter writer = json ? new JsonLogWriter(output) : new TextLogWriter(output);
         var any = false;
         var records = 0L;
-        var items = LogDump.Read(new PosixDisk(directory)).Where(item => file is null || item.File == file || item is LogProblemItem);
+        var items = LogDump
+            .Read(new PosixDisk(directory))
+            .Where(item => file is null || item.File == file || item is LogProblemItem);
         foreach (var item in items)
         {
             any = true;

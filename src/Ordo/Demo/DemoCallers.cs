@@ -2,8 +2,12 @@ using System.Diagnostics;
 
 namespace Ordo.Demo;
 
-/// <summary>Callers that take ids one at a time, with a pause after each: the demo is about gaps, not about speed.</summary>
-/// <remarks>All of them end when this is ended, when there is no room for more ids, and as soon as one of them gets none.</remarks>
+/// <summary>
+/// Callers that take ids one at a time, with a pause after each: the demo is about gaps, not about speed.
+/// </summary>
+/// <remarks>
+/// All of them end when this is ended, when there is no room for more ids, and as soon as one of them gets none.
+/// </remarks>
 internal sealed class DemoCallers(DemoState state, CancellationTokenSource end)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(2);

@@ -12,7 +12,9 @@ internal sealed record DemoPlan(int Kills, TimeSpan Time);
 /// <param name="Fault">What is wrong with the ids; null when each came once and none is missing.</param>
 internal sealed record DemoResult(int Ids, IReadOnlyList<DemoKill> Kills, string? Fault);
 
-/// <summary>A cluster whose leader is killed again and again while callers take ids through the client library, as programs do.</summary>
+/// <summary>
+/// A cluster whose leader is killed again and again while callers take ids through the client library, as programs do.
+/// </summary>
 internal sealed class DemoRun(DemoPlan plan, IDemoView view, TemporaryCluster cluster, CancellationTokenSource end)
 {
     private const int Members = 3;
@@ -30,8 +32,15 @@ internal sealed class DemoRun(DemoPlan plan, IDemoView view, TemporaryCluster cl
     private volatile ClusterInfo? _seen;
     private volatile MemberEntry? _down;
 
-    /// <summary>Shows the demo over data in a directory, to its end or until it is stopped; then it gives what there was so far.</summary>
-    public static async Task<DemoResult> RunAsync(DemoPlan plan, string directory, IDemoView view, CancellationToken stop)
+    /// <summary>
+    /// Shows the demo over data in a directory, to its end or until it is stopped; then it gives what there was so far.
+    /// </summary>
+    public static async Task<DemoResult> RunAsync(
+        DemoPlan plan,
+        string directory,
+        IDemoView view,
+        CancellationToken stop
+    )
     {
         await using var cluster = await TemporaryCluster.StartAsync(directory, Members, stop);
         using var end = new CancellationTokenSource();
@@ -41,11 +50,23 @@ internal sealed class DemoRun(DemoPlan plan, IDemoView view, TemporaryCluster cl
     private async Task<DemoResult> RunAsync(CancellationToken stop)
     {
         var endpoints = cluster.Members.Select(member => $"{member.Address}:{member.ApiPort}").ToList();
-        await using var observer = new OrdoClient(new OrdoClientOptions { Endpoints = endpoints, Timeout = TimeSpan.FromSeconds(1), StallTimeout = TimeSpan.FromSeconds(0.5) });
-        var clients = Enumerable.Range(0, Members).Select(_ => new OrdoClient(new OrdoClientOptions { Endpoints = endpoints })).ToList();
+        await using var observer = new OrdoClient(
+            new OrdoClientOptions
+            {
+                Endpoints = endpoints,
+                Timeout = TimeSpan.FromSeconds(1),
+                StallTimeout = TimeSpan.FromSeconds(0.5),
+            }
+        );
+        var clients = Enumerable
+            .Range(0, Members)
+            .Select(_ => new OrdoClient(new OrdoClientOptions { Endpoints = endpoints }))
+            .ToList();
         using var story = CancellationTokenSource.CreateLinkedTokenSource(stop, end.Token);
         var watching = WatchAsync(observer);
-        var calling = new DemoCallers(_state, end).RunAsync(Enumerable.Range(0, Callers).Select(caller => AskerOf(clients[caller % Members])));
+        var calling = new DemoCallers(_state, end).RunAsync(
+            Enumerable.Range(0, Callers).Select(caller => AskerOf(clients[caller % Members]))
+        );
         try
         {
             await TellStoryAsync(story.Token);
@@ -103,7 +124,9 @@ internal sealed class DemoRun(DemoPlan plan, IDemoView view, TemporaryCluster cl
         }
 
         var (gap, wait) = (_state.LongestSilence(), _state.LongestWait());
-        Tell($"next id after {gap.TotalMilliseconds:F0} ms; longest wait of a caller {wait.TotalMilliseconds:F0} ms; member {leader.Id} leads");
+        Tell(
+            $"next id after {gap.TotalMilliseconds:F0} ms; longest wait of a caller {wait.TotalMilliseconds:F0} ms; member {leader.Id} leads"
+        );
         await Task.Delay(DownTime, stop);
         cluster.StartMember(victim);
         _down = null;

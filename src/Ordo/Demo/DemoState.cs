@@ -44,7 +44,9 @@ internal sealed class DemoState(Recorder recorder, int callers)
         }
     }
 
-    /// <summary>Whether each caller has got an id that it asked for after the timestamp, and so all that it waited for before.</summary>
+    /// <summary>
+    /// Whether each caller has got an id that it asked for after the timestamp, and so all that it waited for before.
+    /// </summary>
     public bool AllWereServedSince(long timestamp)
     {
         lock (_lock)
@@ -71,7 +73,9 @@ internal sealed class DemoState(Recorder recorder, int callers)
         }
     }
 
-    /// <summary>The longest time that a caller waited for an id, of those that came since <see cref="ForgetWaits"/>.</summary>
+    /// <summary>
+    /// The longest time that a caller waited for an id, of those that came since <see cref="ForgetWaits"/>.
+    /// </summary>
     public TimeSpan LongestWait()
     {
         lock (_lock)

@@ -21,5 +21,5 @@ internal sealed class PlainDemoView(TextWriter? output) : IDemoView
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    public static string Line(TimeSpan at, string what) => $"{at.TotalSeconds,6:F1} s  {what}";
+    public static string Line(TimeSpan at, string what) => $"{at.TotalSeconds, 6:F1} s  {what}";
 }

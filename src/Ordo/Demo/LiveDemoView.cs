@@ -3,7 +3,9 @@ using Spectre.Console.Rendering;
 
 namespace Ordo.Demo;
 
-/// <summary>The demo in a terminal of 80 columns and 24 lines: the members, the ids, and the story so far, drawn over itself.</summary>
+/// <summary>
+/// The demo in a terminal of 80 columns and 24 lines: the members, the ids, and the story so far, drawn over itself.
+/// </summary>
 internal sealed class LiveDemoView : IDemoView
 {
     private const int MaxLines = 11; // What fits below the table of three members.
@@ -16,11 +18,14 @@ internal sealed class LiveDemoView : IDemoView
     private IRenderable _picture = new Text("starting three members");
     private LiveDisplayContext? _context;
 
-    public LiveDemoView() => _live = AnsiConsole.Live(_picture).StartAsync(context =>
-    {
-        _context = context;
-        return _ended.Task;
-    });
+    public LiveDemoView() =>
+        _live = AnsiConsole
+            .Live(_picture)
+            .StartAsync(context =>
+            {
+                _context = context;
+                return _ended.Task;
+            });
 
     public void Tell(TimeSpan at, string what)
     {
@@ -49,17 +54,30 @@ internal sealed class LiveDemoView : IDemoView
         await _live;
     }
 
-    public static IRenderable Picture(DemoState state, double rate, IReadOnlyList<DemoMember> members, IEnumerable<string> story)
+    public static IRenderable Picture(
+        DemoState state,
+        double rate,
+        IReadOnlyList<DemoMember> members,
+        IEnumerable<string> story
+    )
     {
         var table = new Table().RoundedBorder().AddColumn("member").AddColumn("role").AddColumn("process");
         foreach (var member in members)
         {
-            var role = member.Process == 0 ? "[red]killed[/]" : member.Role == "leader" ? "[green]leader[/]" : Markup.Escape(member.Role);
+            var role =
+                member.Process == 0 ? "[red]killed[/]"
+                : member.Role == "leader" ? "[green]leader[/]"
+                : Markup.Escape(member.Role);
             table.AddRow($"{member.Id}", role, member.Process == 0 ? "-" : $"{member.Process}");
         }
 
-        var ids = $"ids: [bold]{state.Ids}[/]   {rate:F0}/s   highest: [bold]{state.Highest}[/]   "
+        var ids =
+            $"ids: [bold]{state.Ids}[/]   {rate:F0}/s   highest: [bold]{state.Highest}[/]   "
             + $"since the last: {state.Silence.TotalMilliseconds:F0} ms";
-        return new Rows([table, new Markup(ids), .. story.Select(line => new Text(line.Length <= MaxColumns ? line : line[..MaxColumns]))]);
+        return new Rows([
+            table,
+            new Markup(ids),
+            .. story.Select(line => new Text(line.Length <= MaxColumns ? line : line[..MaxColumns])),
+        ]);
     }
 }

@@ -16,19 +16,33 @@ internal sealed class ClusterFolder(string configPath, ClusterFile cluster, Stor
 
     public ClusterFile Cluster => cluster;
 
-    /// <summary>Whether its members may begin a cluster in etcd: not beside one that has a state, as after a restore.</summary>
-    public bool Bootstraps { get; } = EtcdOf(configPath) is not null && !cluster.Members.Select(member => ClusterFile.DataDirectory(configPath, member))
-        .Any(directory => Directory.Exists(directory) && Directory.EnumerateFiles(directory, "*.snap").Any());
+    /// <summary>
+    /// Whether its members may begin a cluster in etcd: not beside one that has a state, as after a restore.
+    /// </summary>
+    public bool Bootstraps { get; } =
+        EtcdOf(configPath) is not null
+        && !cluster
+            .Members.Select(member => ClusterFile.DataDirectory(configPath, member))
+            .Any(directory => Directory.Exists(directory) && Directory.EnumerateFiles(directory, "*.snap").Any());
 
-    public MemberCommand MemberCommand() => new(configPath, cluster.Members.Count, isOnEtcd: EtcdOf(configPath) is not null, Bootstraps);
+    public MemberCommand MemberCommand() =>
+        new(configPath, cluster.Members.Count, isOnEtcd: EtcdOf(configPath) is not null, Bootstraps);
 
-    /// <summary>Opens the directory of a cluster; where there is none, a new one is formed, once (PROMISES 9).</summary>
+    /// <summary>
+    /// Opens the directory of a cluster; where there is none, a new one is formed, once (PROMISES 9).
+    /// </summary>
     /// <param name="members">How many members; null for what is there, or 3.</param>
     /// <param name="basePort">The base of the ports; null for what is there, or 7400.</param>
     /// <param name="voters">How many members of a new cluster vote, the first ones; null for all.</param>
     /// <param name="etcd">The servers of the etcd that orders for a new cluster; null when its members do that.</param>
     /// <exception cref="CommandException">It cannot be used, or holds a cluster of another kind.</exception>
-    public static ClusterFolder Open(string directory, int? members, int? basePort, int? voters = null, string? etcd = null)
+    public static ClusterFolder Open(
+        string directory,
+        int? members,
+        int? basePort,
+        int? voters = null,
+        string? etcd = null
+    )
     {
         try
         {
@@ -45,9 +59,11 @@ internal sealed class ClusterFolder(string configPath, ClusterFile cluster, Stor
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new CommandException(
-                $"'{directory}' cannot hold the data of a cluster: {failure.Message.TrimEnd('.')}. Give --data a directory that can be written.");
+                $"'{directory}' cannot hold the data of a cluster: {failure.Message.TrimEnd('.')}. Give --data a directory that can be written."
+            );
         }
-        catch (Exception failure) when (failure is ConfigurationException or StorageException or MemberInvariantException)
+        catch (Exception failure)
+            when (failure is ConfigurationException or StorageException or MemberInvariantException)
         {
             throw new CommandException(failure.Message);
         }
@@ -55,7 +71,15 @@ internal sealed class ClusterFolder(string configPath, ClusterFile cluster, Stor
 
     public void Dispose() => held.Dispose();
 
-    private static ClusterFolder OpenLocked(PosixDisk disk, string path, int? members, int? basePort, int? voters, string? etcd, StorageLock held)
+    private static ClusterFolder OpenLocked(
+        PosixDisk disk,
+        string path,
+        int? members,
+        int? basePort,
+        int? voters,
+        string? etcd,
+        StorageLock held
+    )
     {
         try
         {
@@ -70,7 +94,10 @@ internal sealed class ClusterFolder(string configPath, ClusterFile cluster, Stor
             RefuseAnother(path, cluster, members, basePort, voters);
             if (cluster is not null && etcd is not null && etcd != EtcdOf(path))
             {
-                throw new CommandException($"'{path}' is a cluster already, which goes on with the order it has: leave --order and --etcd out (etcd:servers can be changed in that file), or give another --data.", CommandException.Usage);
+                throw new CommandException(
+                    $"'{path}' is a cluster already, which goes on with the order it has: leave --order and --etcd out (etcd:servers can be changed in that file), or give another --data.",
+                    CommandException.Usage
+                );
             }
 
             Ports.EnsureFree((cluster ?? New(members, basePort)).Members);
@@ -85,7 +112,8 @@ internal sealed class ClusterFolder(string configPath, ClusterFile cluster, Stor
 
     private static string? EtcdOf(string path) => ServerConfiguration.ReadFile(path).EtcdServers;
 
-    private static ClusterFile New(int? members, int? basePort) => ClusterFile.Create(members ?? 3, basePort ?? ClusterFile.DefaultBasePort);
+    private static ClusterFile New(int? members, int? basePort) =>
+        ClusterFile.Create(members ?? 3, basePort ?? ClusterFile.DefaultBasePort);
 
     private static bool IsAnother(ClusterFile cluster, int? members, int? basePort) =>
         (members ?? cluster.Members.Count) != cluster.Members.Count || HasOtherPorts(cluster, basePort);
@@ -93,18 +121,22 @@ internal sealed class ClusterFolder(string configPath, ClusterFile cluster, Stor
     private static bool HasOtherPorts(ClusterFile cluster, int? basePort) =>
         basePort is { } port && !cluster.Members.SequenceEqual(ClusterFile.Create(cluster.Members.Count, port).Members);
 
-    /// <summary>Whether no member ever ran over its directory: a first start that failed left them, and nothing was ever ordered.</summary>
-    private static bool NeverStarted(string path, ClusterFile cluster) => cluster.Members.All(member =>
-    {
-        var directory = ClusterFile.DataDirectory(path, member);
-        if (!Directory.Exists(directory) || !Directory.EnumerateFileSystemEntries(directory).Any())
+    /// <summary>
+    /// Whether no member ever ran over its directory: a first start that failed left them, and nothing was ever
+    /// ordered.
+    /// </summary>
+    private static bool NeverStarted(string path, ClusterFile cluster) =>
+        cluster.Members.All(member =>
         {
-            return false;
-        }
+            var directory = ClusterFile.DataDirectory(path, member);
+            if (!Directory.Exists(directory) || !Directory.EnumerateFileSystemEntries(directory).Any())
+            {
+                return false;
+            }
 
-        using var opened = MemberDirectory.Open(directory, new MemberId(member.Id));
-        return !opened.Identity.Started;
-    });
+            using var opened = MemberDirectory.Open(directory, new MemberId(member.Id));
+            return !opened.Identity.Started;
+        });
 
     private static void Remove(string path, ClusterFile cluster)
     {
@@ -120,26 +152,33 @@ internal sealed class ClusterFolder(string configPath, ClusterFile cluster, Stor
         if (cluster is not null && voters is not null)
         {
             throw new CommandException(
-                $"'{path}' is a cluster already: leave --voters out, and change who votes with 'ordo cluster promote', 'add' and 'remove'; or give another --data.", CommandException.Usage);
+                $"'{path}' is a cluster already: leave --voters out, and change who votes with 'ordo cluster promote', 'add' and 'remove'; or give another --data.",
+                CommandException.Usage
+            );
         }
 
         if (cluster is null && voters > New(members, basePort).Members.Count)
         {
-            throw new CommandException($"--voters {voters} is more than the {New(members, basePort).Members.Count} members of the new cluster.", CommandException.Usage);
+            throw new CommandException(
+                $"--voters {voters} is more than the {New(members, basePort).Members.Count} members of the new cluster.",
+                CommandException.Usage
+            );
         }
 
         if (cluster is not null && members is { } count && count != cluster.Members.Count)
         {
             throw new CommandException(
                 $"'{path}' is a cluster of {cluster.Members.Count} members, not of {count}: leave --members out, or give another --data.",
-                CommandException.Usage);
+                CommandException.Usage
+            );
         }
 
         if (cluster is not null && HasOtherPorts(cluster, basePort))
         {
             throw new CommandException(
                 $"'{path}' has other ports (member 1 has {cluster.Members[0].ApiPort}): leave --base-port out, or give another --data.",
-                CommandException.Usage);
+                CommandException.Usage
+            );
         }
     }
 
@@ -148,7 +187,10 @@ internal sealed class ClusterFolder(string configPath, ClusterFile cluster, Stor
     {
         if (etcd is null)
         {
-            MemberDirectory.FormAtOnce(cluster.Members.ToDictionary(member => member.Id, member => ClusterFile.DataDirectory(path, member)), voters);
+            MemberDirectory.FormAtOnce(
+                cluster.Members.ToDictionary(member => member.Id, member => ClusterFile.DataDirectory(path, member)),
+                voters
+            );
         }
 
         cluster.Save(path, etcd);

@@ -5,7 +5,9 @@ internal interface IMemberRun : IAsyncDisposable
 {
     int ProcessId { get; }
 
-    /// <summary>Completes when it has ended: with null when it was asked to, else with the reason in a few words.</summary>
+    /// <summary>
+    /// Completes when it has ended: with null when it was asked to, else with the reason in a few words.
+    /// </summary>
     Task<string?> Ended { get; }
 
     /// <summary>Lets it hand over leadership and write what is under way, and ends it.</summary>

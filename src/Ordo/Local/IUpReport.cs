@@ -15,20 +15,26 @@ internal interface IUpReport
     /// <summary>One of the late members is ready too.</summary>
     void Joined(MemberEntry member);
 
-    /// <summary>A member ended by itself; <paramref name="again"/> says when it is started again, null that it is not.</summary>
+    /// <summary>
+    /// A member ended by itself; <paramref name="again"/> says when it is started again, null that it is not.
+    /// </summary>
     void Ended(MemberEntry member, string reason, string restartLine, TimeSpan? again);
 
     void Restarted(MemberEntry member, int processId);
 }
 
-/// <summary>Passes on what is told as long as it can be: a cluster does not end because its report cannot be written.</summary>
+/// <summary>
+/// Passes on what is told as long as it can be: a cluster does not end because its report cannot be written.
+/// </summary>
 internal sealed class SteadyReport(IUpReport report) : IUpReport
 {
     private int _isBroken;
 
-    public void Started(IReadOnlyList<(MemberEntry Member, int ProcessId)> members) => Tell(() => report.Started(members));
+    public void Started(IReadOnlyList<(MemberEntry Member, int ProcessId)> members) =>
+        Tell(() => report.Started(members));
 
-    public void Ready(IReadOnlyList<MemberEntry> ready, IReadOnlyList<MemberEntry> late) => Tell(() => report.Ready(ready, late));
+    public void Ready(IReadOnlyList<MemberEntry> ready, IReadOnlyList<MemberEntry> late) =>
+        Tell(() => report.Ready(ready, late));
 
     public void Joined(MemberEntry member) => Tell(() => report.Joined(member));
 

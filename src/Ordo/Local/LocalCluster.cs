@@ -5,14 +5,17 @@ using Ordo.Server.Options;
 
 namespace Ordo.Local;
 
-/// <summary>Runs the members of a local cluster until it is asked to stop, and starts those that end again when that is wanted.</summary>
+/// <summary>
+/// Runs the members of a local cluster until it is asked to stop, and starts those that end again when that is wanted.
+/// </summary>
 internal sealed class LocalCluster(
     IReadOnlyList<MemberEntry> members,
     Func<MemberEntry, Task<IMemberRun>> start,
     MemberCommand command,
     IUpReport report,
     StartWatch watch,
-    bool restarts)
+    bool restarts
+)
 {
     private readonly ConcurrentDictionary<int, IMemberRun> _runs = [];
 
@@ -31,14 +34,18 @@ internal sealed class LocalCluster(
         await Task.WhenAll(started.Select(one => KeepAsync(one.Member, one.Attempt, stop)));
         await all.CancelAsync();
         await ready;
-        await Task.WhenAll(_runs.Values.Select(async run =>
-        {
-            await run.StopAsync();
-            await run.DisposeAsync();
-        }));
+        await Task.WhenAll(
+            _runs.Values.Select(async run =>
+            {
+                await run.StopAsync();
+                await run.DisposeAsync();
+            })
+        );
         if (!stop.IsCancellationRequested)
         {
-            throw new CommandException("All members have ended. The data stays; 'ordo up' with the same --data goes on with it.");
+            throw new CommandException(
+                "All members have ended. The data stays; 'ordo up' with the same --data goes on with it."
+            );
         }
     }
 

@@ -53,17 +53,21 @@ internal sealed class MemberProcess : IMemberRun
     }
 
     /// <summary>Whether nothing is wrong with a member that ended for this reason, but somebody ended it.</summary>
-    public static bool WasAskedFromOutside(string reason) => reason == AskedTo || reason.StartsWith(Killed, StringComparison.Ordinal);
+    public static bool WasAskedFromOutside(string reason) =>
+        reason == AskedTo || reason.StartsWith(Killed, StringComparison.Ordinal);
 
-    /// <summary>Returns when a signal has reached this process too: Ctrl-C in a terminal may end a member first.</summary>
+    /// <summary>
+    /// Returns when a signal has reached this process too: Ctrl-C in a terminal may end a member first.
+    /// </summary>
     public static async Task SignalSpreadAsync(CancellationToken stop) =>
         await Task.Delay(SignalSpread, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    private async Task<string?> WaitAsync() => await _process.Ended switch
-    {
-        { ExitCode: 0 } => null,
-        { Signal: not null } end => $"{end}",
-        var end when _isQuiet => $"{end}: {end.LastError?.TrimEnd('.') ?? "it said nothing"}",
-        var end => $"{end}, and its last line on standard error says why",
-    };
+    private async Task<string?> WaitAsync() =>
+        await _process.Ended switch
+        {
+            { ExitCode: 0 } => null,
+            { Signal: not null } end => $"{end}",
+            var end when _isQuiet => $"{end}: {end.LastError?.TrimEnd('.') ?? "it said nothing"}",
+            var end => $"{end}, and its last line on standard error says why",
+        };
 }

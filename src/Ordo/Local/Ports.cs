@@ -6,7 +6,9 @@ using Ordo.Server.Options;
 
 namespace Ordo.Local;
 
-/// <summary>Looks whether the ports of a cluster are free before anything is started, so that a taken one is one clear line.</summary>
+/// <summary>
+/// Looks whether the ports of a cluster are free before anything is started, so that a taken one is one clear line.
+/// </summary>
 internal static class Ports
 {
     private const int PortsPerMember = 10;
@@ -21,9 +23,13 @@ internal static class Ports
         {
             if (ServerPorts.Trouble(endPoint) is { } failure)
             {
-                var why = failure.SocketErrorCode == SocketError.AddressAlreadyInUse ? "is taken" : $"cannot be used ({failure.Message})";
+                var why =
+                    failure.SocketErrorCode == SocketError.AddressAlreadyInUse
+                        ? "is taken"
+                        : $"cannot be used ({failure.Message})";
                 throw new CommandException(
-                    $"Port {endPoint} {why}: end what listens there, or choose other ports with --base-port (a cluster that exists keeps its own; give another --data too).");
+                    $"Port {endPoint} {why}: end what listens there, or choose other ports with --base-port (a cluster that exists keeps its own; give another --data too)."
+                );
             }
         }
     }

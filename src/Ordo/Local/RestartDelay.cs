@@ -1,9 +1,13 @@
 namespace Ordo.Local;
 
-/// <summary>How long to wait before a member is started again: not at all, unless it keeps ending as soon as it is started.</summary>
+/// <summary>
+/// How long to wait before a member is started again: not at all, unless it keeps ending as soon as it is started.
+/// </summary>
 internal sealed class RestartDelay
 {
-    /// <summary>A shorter run is a failed start: a process takes a second or two to say that its directory is damaged.</summary>
+    /// <summary>
+    /// A shorter run is a failed start: a process takes a second or two to say that its directory is damaged.
+    /// </summary>
     public static readonly TimeSpan ShortRun = TimeSpan.FromSeconds(5);
 
     public static readonly TimeSpan Most = TimeSpan.FromSeconds(30);
@@ -12,7 +16,9 @@ internal sealed class RestartDelay
 
     private int _shortRuns;
 
-    /// <summary>The wait after such a run: none after a long one or the first short one, then 100 ms, doubled each time.</summary>
+    /// <summary>
+    /// The wait after such a run: none after a long one or the first short one, then 100 ms, doubled each time.
+    /// </summary>
     public TimeSpan After(TimeSpan run)
     {
         _shortRuns = run < ShortRun ? _shortRuns + 1 : 0;

@@ -4,14 +4,23 @@ using Ordo.Server.Options;
 
 namespace Ordo.Local;
 
-/// <summary>Tells when the cluster can be used: a majority is ready, and every other member has ended or is late.</summary>
-internal sealed class StartWatch(IReadOnlyList<MemberEntry> members, Func<MemberEntry, CancellationToken, Task> untilReady, IUpReport report)
+/// <summary>
+/// Tells when the cluster can be used: a majority is ready, and every other member has ended or is late.
+/// </summary>
+internal sealed class StartWatch(
+    IReadOnlyList<MemberEntry> members,
+    Func<MemberEntry, CancellationToken, Task> untilReady,
+    IUpReport report
+)
 {
     /// <summary>Who is not ready by then is late.</summary>
     private static readonly TimeSpan UsualStart = TimeSpan.FromSeconds(5);
 
-    private readonly ConcurrentDictionary<int, TaskCompletionSource> _ends =
-        new(members.Select(member => KeyValuePair.Create(member.Id, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously))));
+    private readonly ConcurrentDictionary<int, TaskCompletionSource> _ends = new(
+        members.Select(member =>
+            KeyValuePair.Create(member.Id, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously))
+        )
+    );
 
     /// <summary>A member has ended: nobody needs to wait for it.</summary>
     public void Ended(MemberEntry member) => _ends[member.Id].TrySetResult();
@@ -25,11 +34,13 @@ internal sealed class StartWatch(IReadOnlyList<MemberEntry> members, Func<Member
             await SettledAsync(starts, stop);
             var late = starts.Where(start => !start.Value.IsCompleted).Select(start => start.Key).ToList();
             report.Ready([.. members.Except(late)], late);
-            await Task.WhenAll(late.Select(async member =>
-            {
-                await starts[member];
-                report.Joined(member);
-            }));
+            await Task.WhenAll(
+                late.Select(async member =>
+                {
+                    await starts[member];
+                    report.Joined(member);
+                })
+            );
         }
         catch (OperationCanceledException)
         {
@@ -48,7 +59,10 @@ internal sealed class StartWatch(IReadOnlyList<MemberEntry> members, Func<Member
             var missing = starts.Where(start => !start.Value.IsCompleted).ToList();
 
             // That a member has ended is told elsewhere.
-            var late = missing.Where(start => !_ends[start.Key.Id].Task.IsCompleted).Select(start => start.Key.Id).ToList();
+            var late = missing
+                .Where(start => !_ends[start.Key.Id].Task.IsCompleted)
+                .Select(start => start.Key.Id)
+                .ToList();
             if (!isTold && late.Count > 0)
             {
                 ErrorLine.Tell($"not ready yet: member {string.Join(", ", late)}");
@@ -56,7 +70,11 @@ internal sealed class StartWatch(IReadOnlyList<MemberEntry> members, Func<Member
             }
 
             // When all was stopped meanwhile, these tasks say so.
-            await (missing.Count > 0 ? await Task.WhenAny(missing.Select(start => start.Value)) : Task.WhenAll(starts.Values));
+            await (
+                missing.Count > 0
+                    ? await Task.WhenAny(missing.Select(start => start.Value))
+                    : Task.WhenAll(starts.Values)
+            );
         }
     }
 }

@@ -4,10 +4,14 @@ using Ordo.Server.Options;
 
 namespace Ordo.Local;
 
-/// <summary>A new cluster of member processes, which end with this object, and with this process however it ends.</summary>
+/// <summary>
+/// A new cluster of member processes, which end with this object, and with this process however it ends.
+/// </summary>
 internal sealed class TemporaryCluster(ClusterFolder folder) : IAsyncDisposable
 {
-    /// <summary>How long a member may take until it is ready. Alone on a machine it takes a third of a second.</summary>
+    /// <summary>
+    /// How long a member may take until it is ready. Alone on a machine it takes a third of a second.
+    /// </summary>
     private static readonly TimeSpan ReadyLimit = TimeSpan.FromSeconds(60);
 
     private readonly MemberCommand _command = folder.MemberCommand();
@@ -15,12 +19,21 @@ internal sealed class TemporaryCluster(ClusterFolder folder) : IAsyncDisposable
 
     public IReadOnlyList<MemberEntry> Members => folder.Cluster.Members;
 
-    /// <summary>Starts all members over an empty or missing directory, on free ports, and waits until each is ready.</summary>
+    /// <summary>
+    /// Starts all members over an empty or missing directory, on free ports, and waits until each is ready.
+    /// </summary>
     /// <param name="etcd">The servers of the etcd that orders; null when the members do that.</param>
     /// <exception cref="CommandException">A member does not start.</exception>
-    public static async Task<TemporaryCluster> StartAsync(string directory, int members, CancellationToken stop, string? etcd = null)
+    public static async Task<TemporaryCluster> StartAsync(
+        string directory,
+        int members,
+        CancellationToken stop,
+        string? etcd = null
+    )
     {
-        var cluster = new TemporaryCluster(ClusterFolder.Open(directory, members, Ports.FindFreeBase(members), etcd: etcd));
+        var cluster = new TemporaryCluster(
+            ClusterFolder.Open(directory, members, Ports.FindFreeBase(members), etcd: etcd)
+        );
         try
         {
             foreach (var member in cluster.Members)
@@ -39,7 +52,8 @@ internal sealed class TemporaryCluster(ClusterFolder folder) : IAsyncDisposable
     }
 
     /// <summary>The process of a member; 0 while none runs.</summary>
-    public int ProcessOf(MemberEntry member) => _processes.TryGetValue(member.Id, out var process) ? process.ProcessId : 0;
+    public int ProcessOf(MemberEntry member) =>
+        _processes.TryGetValue(member.Id, out var process) ? process.ProcessId : 0;
 
     public string DirectoryOf(MemberEntry member) => ClusterFile.DataDirectory(folder.ConfigPath, member);
 
@@ -104,11 +118,13 @@ internal sealed class TemporaryCluster(ClusterFolder folder) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_processes.Values.Select(async process =>
-        {
-            await process.StopAsync();
-            await process.DisposeAsync();
-        }));
+        await Task.WhenAll(
+            _processes.Values.Select(async process =>
+            {
+                await process.StopAsync();
+                await process.DisposeAsync();
+            })
+        );
         folder.Dispose();
     }
 }

@@ -23,7 +23,11 @@ internal sealed class TemporaryDirectory : IDisposable
             var full = System.IO.Path.GetFullPath(place);
             if (mustBeDisk)
             {
-                EnsureDisk($"'{place}'", new DriveInfo(Existing(full)).DriveFormat, "give --data a directory on a real disk");
+                EnsureDisk(
+                    $"'{place}'",
+                    new DriveInfo(Existing(full)).DriveFormat,
+                    "give --data a directory on a real disk"
+                );
             }
 
             var path = System.IO.Path.Combine(full, $"ordo-{Guid.NewGuid().ToString("N")[..8]}");
@@ -32,7 +36,9 @@ internal sealed class TemporaryDirectory : IDisposable
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new CommandException($"'{place}' cannot hold data: {failure.Message.TrimEnd('.')}. Give --data a directory that can be written.");
+            throw new CommandException(
+                $"'{place}' cannot hold data: {failure.Message.TrimEnd('.')}. Give --data a directory that can be written."
+            );
         }
     }
 
@@ -47,7 +53,9 @@ internal sealed class TemporaryDirectory : IDisposable
 
     public void Dispose() => Directory.Delete(Path, recursive: true);
 
-    /// <summary>The directory itself, or the nearest one above it that is there: a place that is refused is not created.</summary>
+    /// <summary>
+    /// The directory itself, or the nearest one above it that is there: a place that is refused is not created.
+    /// </summary>
     private static string Existing(string path)
     {
         while (!Directory.Exists(path) && System.IO.Path.GetDirectoryName(path) is { } parent)

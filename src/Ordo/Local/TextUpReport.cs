@@ -16,7 +16,12 @@ internal sealed class TextUpReport(string dataDirectory) : IUpReport
         foreach (var (member, processId) in members)
         {
             var process = processId == 0 ? "-" : $"{processId}";
-            table.Add($"{member.Id}", $"{member.Address}:{member.ApiPort}", $"{member.Address}:{member.PeerPort}", process);
+            table.Add(
+                $"{member.Id}",
+                $"{member.Address}:{member.ApiPort}",
+                $"{member.Address}:{member.PeerPort}",
+                process
+            );
         }
 
         table.Write();
@@ -26,7 +31,9 @@ internal sealed class TextUpReport(string dataDirectory) : IUpReport
     {
         var first = ready[0];
         var isDefault = _members[0].ApiPort == ClusterFile.DefaultBasePort + 10;
-        var server = isDefault ? "" : $" --server {first.Address}:{string.Join(',', _members.Select(member => member.ApiPort))}";
+        var server = isDefault
+            ? ""
+            : $" --server {first.Address}:{string.Join(',', _members.Select(member => member.ApiPort))}";
         var without = late.Count == 0 ? "" : $" (without member {string.Join(", ", late.Select(member => member.Id))})";
         Tell($"ready{without}: http://{first.Address}:{first.ApiPort}/");
         Tell("try next, in another terminal:");
@@ -40,19 +47,23 @@ internal sealed class TextUpReport(string dataDirectory) : IUpReport
     public void Ended(MemberEntry member, string reason, string restartLine, TimeSpan? again) =>
         Tell($"{What(member, reason.TrimEnd('.'))}. {WhatNext(reason, restartLine, again)}");
 
-    public void Restarted(MemberEntry member, int processId) => Tell($"member {member.Id} was started again as process {processId}");
+    public void Restarted(MemberEntry member, int processId) =>
+        Tell($"member {member.Id} was started again as process {processId}");
 
     /// <summary>The sentence of a member that already names itself is not led by its name again.</summary>
     private static string What(MemberEntry member, string reason) =>
-        reason.StartsWith($"Member {member.Id} ", StringComparison.Ordinal) ? $"ended: {reason}" : $"member {member.Id} ended: {reason}";
+        reason.StartsWith($"Member {member.Id} ", StringComparison.Ordinal)
+            ? $"ended: {reason}"
+            : $"member {member.Id} ended: {reason}";
 
-    private static string WhatNext(string reason, string restartLine, TimeSpan? again) => again switch
-    {
-        { Ticks: 0 } => "It is started again now",
-        { } wait => $"It is started again in {Math.Max(0.1, wait.TotalSeconds):0.#} s",
-        _ when MemberProcess.WasAskedFromOutside(reason) => $"Start it again with: {restartLine}",
-        _ => $"Once that is mended, start it again with: {restartLine}",
-    };
+    private static string WhatNext(string reason, string restartLine, TimeSpan? again) =>
+        again switch
+        {
+            { Ticks: 0 } => "It is started again now",
+            { } wait => $"It is started again in {Math.Max(0.1, wait.TotalSeconds):0.#} s",
+            _ when MemberProcess.WasAskedFromOutside(reason) => $"Start it again with: {restartLine}",
+            _ => $"Once that is mended, start it again with: {restartLine}",
+        };
 
     private static void Tell(string line) => Console.Out.WriteLine(line);
 }

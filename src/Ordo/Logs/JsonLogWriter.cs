@@ -9,52 +9,52 @@ namespace Ordo.Logs;
 internal sealed class JsonLogWriter(TextWriter output) : LogWriter
 {
     protected override void Segment(SegmentItem segment) => Line("segment", segment, json =>
-    {
-        json.WriteString("identity", segment.Identity.ToString());
-        json.WriteNumber("generation", segment.Generation);
-        json.WriteNumber("firstRecord", segment.FirstRecord);
-        json.WriteNumber("bytes", segment.SegmentBytes);
-    });
+        {
+            json.WriteString("identity", segment.Identity.ToString());
+            json.WriteNumber("generation", segment.Generation);
+            json.WriteNumber("firstRecord", segment.FirstRecord);
+            json.WriteNumber("bytes", segment.SegmentBytes);
+        });
 
     protected override void Record(RecordItem record, LogRecord content) => Line("record", record, json =>
-    {
-        json.WriteNumber("number", record.Number);
-        json.WriteNumber("mark", record.Mark);
-        json.WriteNumber("term", content.Batch.Term.Value);
-        json.WriteNumber("vote", content.Batch.Vote.Value);
-        json.WriteNumber("boot", content.Boot);
-        json.WriteNumber("previous", content.Batch.Previous.Value);
-        json.WriteNumber("previousTerm", content.Batch.PreviousTerm.Value);
-        json.WriteStartArray("entries");
-        foreach (var entry in content.Batch.Entries.Span)
         {
-            Write(json, entry);
-        }
+            json.WriteNumber("number", record.Number);
+            json.WriteNumber("mark", record.Mark);
+            json.WriteNumber("term", content.Batch.Term.Value);
+            json.WriteNumber("vote", content.Batch.Vote.Value);
+            json.WriteNumber("boot", content.Boot);
+            json.WriteNumber("previous", content.Batch.Previous.Value);
+            json.WriteNumber("previousTerm", content.Batch.PreviousTerm.Value);
+            json.WriteStartArray("entries");
+            foreach (var entry in content.Batch.Entries.Span)
+            {
+                Write(json, entry);
+            }
 
-        json.WriteEndArray();
-    });
+            json.WriteEndArray();
+        });
 
     protected override void Seal(RecordItem record) => Line("seal", record, json =>
-    {
-        json.WriteNumber("number", record.Number);
-        json.WriteNumber("mark", record.Mark);
-    });
+        {
+            json.WriteNumber("number", record.Number);
+            json.WriteNumber("mark", record.Mark);
+        });
 
     protected override void UnknownRecord(RecordItem record) => Line("unknown", record, json =>
-    {
-        json.WriteNumber("number", record.Number);
-        json.WriteNumber("bytes", record.Payload.Length);
-    });
+        {
+            json.WriteNumber("number", record.Number);
+            json.WriteNumber("bytes", record.Payload.Length);
+        });
 
     protected override void End(LogEndItem end) => Line("end", end, json =>
-    {
-        json.WriteNumber("nextRecord", end.NextRecord);
-        json.WriteNumber("tornBytes", end.TornBytes);
-        json.WriteBoolean("lastRecordWasBegun", end.LastRecordWasBegun);
-    });
+        {
+            json.WriteNumber("nextRecord", end.NextRecord);
+            json.WriteNumber("tornBytes", end.TornBytes);
+            json.WriteBoolean("lastRecordWasBegun", end.LastRecordWasBegun);
+        });
 
-    protected override void Problem(LogProblemItem problem) => Line("damage", problem, json =>
-        json.WriteString("problem", problem.Problem.Message));
+    protected override void Problem(LogProblemItem problem) =>
+        Line("damage", problem, json => json.WriteString("problem", problem.Problem.Message));
 
     private static void Write(Utf8JsonWriter json, Entry entry)
     {
@@ -91,9 +91,15 @@ internal sealed class JsonLogWriter(TextWriter output) : LogWriter
     {
         switch (value)
         {
-            case long number: json.WriteNumber(name, number); break;
-            case bool flag: json.WriteBoolean(name, flag); break;
-            default: json.WriteString(name, value.ToString()); break;
+            case long number:
+                json.WriteNumber(name, number);
+                break;
+            case bool flag:
+                json.WriteBoolean(name, flag);
+                break;
+            default:
+                json.WriteString(name, value.ToString());
+                break;
         }
     }
 

@@ -7,19 +7,33 @@ using Ordo.Storage;
 
 namespace Ordo.Logs;
 
-/// <summary>Prints what is found in a log: it knows what records, entries and commands mean, the forms decide how they look.</summary>
+/// <summary>
+/// Prints what is found in a log: it knows what records, entries and commands mean, the forms decide how they look.
+/// </summary>
 internal abstract partial class LogWriter
 {
     public void Write(LogItem item)
     {
         switch (item)
         {
-            case SegmentItem segment: Segment(segment); break;
-            case RecordItem { Payload.IsEmpty: true } seal: Seal(seal); break;
-            case RecordItem record when LogRecord.TryRead(record.Payload) is { } content: Record(record, content); break;
-            case RecordItem record: UnknownRecord(record); break;
-            case LogEndItem end: End(end); break;
-            case LogProblemItem problem: Problem(problem); break;
+            case SegmentItem segment:
+                Segment(segment);
+                break;
+            case RecordItem { Payload.IsEmpty: true } seal:
+                Seal(seal);
+                break;
+            case RecordItem record when LogRecord.TryRead(record.Payload) is { } content:
+                Record(record, content);
+                break;
+            case RecordItem record:
+                UnknownRecord(record);
+                break;
+            case LogEndItem end:
+                End(end);
+                break;
+            case LogProblemItem problem:
+                Problem(problem);
+                break;
         }
     }
 
@@ -38,14 +52,22 @@ internal abstract partial class LogWriter
     /// <summary>The log is damaged from here on.</summary>
     protected abstract void Problem(LogProblemItem problem);
 
-    /// <summary>The readable form of an entry's command; null when it has none, or one that makes no sense to this version.</summary>
+    /// <summary>
+    /// The readable form of an entry's command; null when it has none, or one that makes no sense to this version.
+    /// </summary>
     protected static CommandEnvelope? CommandOf(Entry entry) =>
         entry.Kind == EntryKind.Command && CommandCodec.TryRead(entry.Command.Span, out var envelope) ? envelope : null;
 
     /// <summary>The kind of a command as a word, from its type: <c>create-sequence</c>.</summary>
-    protected static string WordOf(Entry entry, CommandEnvelope? envelope) => envelope is null
-        ? entry.Kind == EntryKind.NoOp ? "no-op" : "unreadable"
-        : Capital().Replace(envelope.Command.GetType().Name[..^nameof(Command).Length], "-$0").TrimStart('-').ToLowerInvariant();
+    protected static string WordOf(Entry entry, CommandEnvelope? envelope) =>
+        envelope is null
+            ? entry.Kind == EntryKind.NoOp
+                ? "no-op"
+                : "unreadable"
+            : Capital()
+                .Replace(envelope.Command.GetType().Name[..^nameof(Command).Length], "-$0")
+                .TrimStart('-')
+                .ToLowerInvariant();
 
     protected static IEnumerable<(string Name, object Value)> FieldsOf(CommandEnvelope envelope)
     {
@@ -103,10 +125,13 @@ internal abstract partial class LogWriter
 
     protected static string NameOf(MemberId member) => member.IsNone ? "none" : member.ToString();
 
-    /// <summary>The cluster's age that goes with a command, as a date in UTC; null when it says nothing of it (PROMISES 4).</summary>
-    protected static string? TimeOf(CommandEnvelope envelope) => envelope.TimeMs == 0
-        ? null
-        : $"{DateTimeOffset.FromUnixTimeMilliseconds(envelope.TimeMs).UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}";
+    /// <summary>
+    /// The cluster's age that goes with a command, as a date in UTC; null when it says nothing of it (PROMISES 4).
+    /// </summary>
+    protected static string? TimeOf(CommandEnvelope envelope) =>
+        envelope.TimeMs == 0
+            ? null
+            : $"{DateTimeOffset.FromUnixTimeMilliseconds(envelope.TimeMs).UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}";
 
     [GeneratedRegex("[A-Z]")]
     private static partial Regex Capital();

@@ -8,7 +8,9 @@ namespace Ordo.Registers;
 /// <summary>One number that a register and a user's own table do not have alike.</summary>
 internal sealed record Difference(string Number, string Date, string Key, string What);
 
-/// <summary>Compares a register with the numbers of documents that its user has: each on one side only is found.</summary>
+/// <summary>
+/// Compares a register with the numbers of documents that its user has: each on one side only is found.
+/// </summary>
 internal sealed class IssuedCheck
 {
     private static readonly string[] Separators = [",", ";", "\t"];
@@ -34,7 +36,12 @@ internal sealed class IssuedCheck
         try
         {
             using var text = file == "-" ? Console.In : new StreamReader(file);
-            foreach (var number in RegisterFile.Lines(text, Separators).Select(fields => fields[0]).Where(number => number.Any(char.IsAsciiDigit)))
+            foreach (
+                var number in RegisterFile
+                    .Lines(text, Separators)
+                    .Select(fields => fields[0])
+                    .Where(number => number.Any(char.IsAsciiDigit))
+            )
             {
                 _issued[number] = _issued.GetValueOrDefault(number) + 1;
             }
@@ -63,23 +70,45 @@ internal sealed class IssuedCheck
         }
     }
 
-    /// <summary>What is left was issued, and is not in the register: because it is archived, older than that, or was never given.</summary>
+    /// <summary>
+    /// What is left was issued, and is not in the register: because it is archived, older than that, or was never
+    /// given.
+    /// </summary>
     /// <param name="only">The only period that was compared; null for all.</param>
     public void Finish(JsonElement sequence, string? only)
     {
-        var rule = PeriodRule.Of(sequence.Text("period") is not "-" and var kind ? kind : null, sequence.Text("yearBegins"));
+        var rule = PeriodRule.Of(
+            sequence.Text("period") is not "-" and var kind ? kind : null,
+            sequence.Text("yearBegins")
+        );
         var formats = sequence.List("formats").Select(each => NumberFormat.Of(each.Text("format"), rule)).ToList();
-        var periods = sequence.List("periods").ToDictionary(period => period.Text("period"), period => (Start: period.Number("start"), KeptFrom: period.Number("keptFrom")));
+        var periods = sequence
+            .List("periods")
+            .ToDictionary(
+                period => period.Text("period"),
+                period => (Start: period.Number("start"), KeptFrom: period.Number("keptFrom"))
+            );
         foreach (var number in _issued.Keys.Order(StringComparer.Ordinal))
         {
-            var (period, id) = formats.Select(format => format.TryRead(number, out var date, out var id) ? (rule.NameOf(rule.BeginOf(date)), id) : default).FirstOrDefault(read => read != default);
+            var (period, id) = formats
+                .Select(format =>
+                    format.TryRead(number, out var date, out var id) ? (rule.NameOf(rule.BeginOf(date)), id) : default
+                )
+                .FirstOrDefault(read => read != default);
             if (only is not null && period is not null && period != only)
             {
                 continue;
             }
 
             var isKnown = period is not null && periods.ContainsKey(period);
-            if (period is not null && (isKnown ? id < periods[period].Start : string.CompareOrdinal(period, periods.Keys.FirstOrDefault()) < 0))
+            if (
+                period is not null
+                && (
+                    isKnown
+                        ? id < periods[period].Start
+                        : string.CompareOrdinal(period, periods.Keys.FirstOrDefault()) < 0
+                )
+            )
             {
                 Older++;
             }

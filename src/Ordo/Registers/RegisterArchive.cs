@@ -11,8 +11,8 @@ internal sealed class RegisterArchive(ApiClient client, IReadOnlyList<ApiServer>
     private const int Tries = 3;
 
     /// <summary>Archives all numbers, or those of one period, and gives a line that says what was done.</summary>
-    /// <remarks>A number that is voided while they are written has all of it done again: nothing is removed that the file has
-    /// otherwise.</remarks>
+    /// <remarks>A number that is voided while they are written has all of it done again: nothing is removed that the
+    /// file has otherwise.</remarks>
     /// <exception cref="CommandException">Nothing was removed, or nobody knows; the line says which.</exception>
     public async Task<string> WriteAsync(string? period, string file, CancellationToken stop)
     {
@@ -22,8 +22,12 @@ internal sealed class RegisterArchive(ApiClient client, IReadOnlyList<ApiServer>
             var (position, lines) = await WriteOnceAsync(period, file, stop);
             try
             {
-                var body = JsonText.Of(new { Position = long.Parse(position, CultureInfo.InvariantCulture), Period = period ?? "" });
-                var removed = client.Send(new ApiRequest("POST", $"/v1/sequences/{sequence}/archive") { Body = body }).Number("removed");
+                var body = JsonText.Of(
+                    new { Position = long.Parse(position, CultureInfo.InvariantCulture), Period = period ?? "" }
+                );
+                var removed = client
+                    .Send(new ApiRequest("POST", $"/v1/sequences/{sequence}/archive") { Body = body })
+                    .Number("removed");
                 return $"archived {RegisterFile.Numbers(removed)} in {file}{(removed < lines ? $"; {lines - removed} more that it has were archived by somebody else meanwhile" : "")}";
             }
             catch (RefusedException refused)
@@ -36,17 +40,23 @@ internal sealed class RegisterArchive(ApiClient client, IReadOnlyList<ApiServer>
             }
             catch (CommandException failure)
             {
-                throw new CommandException($"{file} has {RegisterFile.Numbers(lines)}, which may still be in the register as well: {failure.Message}");
+                throw new CommandException(
+                    $"{file} has {RegisterFile.Numbers(lines)}, which may still be in the register as well: {failure.Message}"
+                );
             }
         }
 
-        throw new CommandException("Numbers were voided all the time while the file was written: nothing was archived. Try again at a calmer moment.");
+        throw new CommandException(
+            "Numbers were voided all the time while the file was written: nothing was archived. Try again at a calmer moment."
+        );
     }
 
     private static void Refuse(string file)
     {
-        var wrong = file == "-" ? "An archive needs a file, which is flushed before anything is removed; --csv prints."
-            : File.Exists(file) || Directory.Exists(file) ? $"'{file}' is there already, and stays as it is. Give another name."
+        var wrong =
+            file == "-" ? "An archive needs a file, which is flushed before anything is removed; --csv prints."
+            : File.Exists(file) || Directory.Exists(file)
+                ? $"'{file}' is there already, and stays as it is. Give another name."
             : !Directory.Exists(DirectoryOf(file)) ? $"There is no directory '{DirectoryOf(file)}' for the archive."
             : null;
         if (wrong is not null)
@@ -55,15 +65,22 @@ internal sealed class RegisterArchive(ApiClient client, IReadOnlyList<ApiServer>
         }
     }
 
-    /// <summary>The file gets its name when it is whole and on the disk; whoever has taken the name meanwhile keeps it.</summary>
-    private async Task<(string Position, long Lines)> WriteOnceAsync(string? period, string file, CancellationToken stop)
+    /// <summary>
+    /// The file gets its name when it is whole and on the disk; whoever has taken the name meanwhile keeps it.
+    /// </summary>
+    private async Task<(string Position, long Lines)> WriteOnceAsync(
+        string? period,
+        string file,
+        CancellationToken stop
+    )
     {
         var partial = $"{file}.{Guid.NewGuid():N}.partial";
         try
         {
             await using var output = new FileStream(partial, FileMode.CreateNew, FileAccess.ReadWrite);
             var query = period is null ? "" : $"?period={Uri.EscapeDataString(period)}";
-            var position = await RegisterFile.WriteAsync(servers, sequence, query, output, stop) ?? throw new CommandException(ApiClient.NoMember);
+            var position = await RegisterFile.WriteAsync(servers, sequence, query, output, stop)
+                ?? throw new CommandException(ApiClient.NoMember);
             output.Flush(flushToDisk: true);
             output.Position = 0;
             var lines = RegisterFile.Lines(new StreamReader(output)).LongCount() - 1;

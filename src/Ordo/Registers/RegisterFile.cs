@@ -12,14 +12,40 @@ internal static class RegisterFile
     private const int Columns = 8;
 
     /// <summary>Writes the register as it is at one position, and gives that.</summary>
-    public static async Task<string?> WriteAsync(IReadOnlyList<ApiServer> servers, string sequence, string query, Stream output, CancellationToken stop) =>
-        await Download.LoadAsync(servers, $"the register of '{sequence}'", $"/v1/sequences/{sequence}/register{query}", Csv, output, stop);
+    public static async Task<string?> WriteAsync(
+        IReadOnlyList<ApiServer> servers,
+        string sequence,
+        string query,
+        Stream output,
+        CancellationToken stop
+    ) =>
+        await Download.LoadAsync(
+            servers,
+            $"the register of '{sequence}'",
+            $"/v1/sequences/{sequence}/register{query}",
+            Csv,
+            output,
+            stop
+        );
 
     /// <summary>Reads the register by a temporary file: it may be larger than memory is to spare.</summary>
-    public static async Task ReadAsync(IReadOnlyList<ApiServer> servers, string sequence, string query, Action<RegisterLine> take, CancellationToken stop)
+    public static async Task ReadAsync(
+        IReadOnlyList<ApiServer> servers,
+        string sequence,
+        string query,
+        Action<RegisterLine> take,
+        CancellationToken stop
+    )
     {
         await using var file = new FileStream(
-            Path.Combine(Path.GetTempPath(), Path.GetRandomFileName()), new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Options = FileOptions.DeleteOnClose });
+            Path.Combine(Path.GetTempPath(), Path.GetRandomFileName()),
+            new FileStreamOptions
+            {
+                Mode = FileMode.CreateNew,
+                Access = FileAccess.ReadWrite,
+                Options = FileOptions.DeleteOnClose,
+            }
+        );
         try
         {
             await WriteAsync(servers, sequence, query, file, stop);
@@ -44,11 +70,15 @@ internal static class RegisterFile
         {
             using var text = new StreamReader(file);
             var lines = Lines(text).ToList();
-            return lines is [{ Length: Columns } head, ..] && head[0] == "number" && lines.TrueForAll(line => line.Length == Columns)
+            return
+                lines is [{ Length: Columns } head, ..]
+                && head[0] == "number"
+                && lines.TrueForAll(line => line.Length == Columns)
                 ? [.. lines.Skip(1).Select(static fields => new RegisterLine(fields))]
                 : throw new CommandException($"'{file}' is no archive of a register.");
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException or ArgumentException)
+        catch (Exception failure)
+            when (failure is IOException or UnauthorizedAccessException or InvalidDataException or ArgumentException)
         {
             throw new CommandException($"'{file}' cannot be read: {failure.Message}");
         }

@@ -3,7 +3,9 @@ using Ordo.State;
 
 namespace Ordo.Topics;
 
-/// <summary>Whole lines out of a stream, as many at once as are there: a fast writer costs little, and a slow one is not kept.</summary>
+/// <summary>
+/// Whole lines out of a stream, as many at once as are there: a fast writer costs little, and a slow one is not kept.
+/// </summary>
 internal sealed class LineBatches(Stream input, int maxLines)
 {
     private const int MaxBytes = 256 * 1024; // Of several lines: what is sent at once is ordered as one command.
@@ -12,7 +14,10 @@ internal sealed class LineBatches(Stream input, int maxLines)
     private int _start;
     private int _end;
 
-    /// <summary>The next lines with their ends, which the last one may lack; none when it is over. They hold until the next call.</summary>
+    /// <summary>
+    /// The next lines with their ends, which the last one may lack; none when it is over. They hold until the next
+    /// call.
+    /// </summary>
     public ReadOnlyMemory<byte> Next(out int lines)
     {
         while (true)
@@ -58,7 +63,9 @@ internal sealed class LineBatches(Stream input, int maxLines)
         (_start, _end) = (0, _end - _start);
         if (_end == _bytes.Length)
         {
-            throw new CommandException($"A line is longer than {TopicRules.MaxMessageBytes} bytes, the most that a message may have. The lines before it are published.");
+            throw new CommandException(
+                $"A line is longer than {TopicRules.MaxMessageBytes} bytes, the most that a message may have. The lines before it are published."
+            );
         }
 
         var read = input.Read(_bytes.AsSpan(_end));

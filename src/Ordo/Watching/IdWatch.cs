@@ -7,9 +7,17 @@ namespace Ordo.Watching;
 
 internal sealed record WatchPlan(string Sequence, int Count, TimeSpan Interval, bool Json);
 
-/// <summary>Asks for ids on and on and prints them as they come; in a terminal a line below them tells how it goes.</summary>
+/// <summary>
+/// Asks for ids on and on and prints them as they come; in a terminal a line below them tells how it goes.
+/// </summary>
 internal sealed class IdWatch(
-    WatchPlan plan, Func<CancellationToken, Task<IdRange>> ask, ConnectionWatch connections, WatchCounts counts, TextWriter output, TimeProvider clock)
+    WatchPlan plan,
+    Func<CancellationToken, Task<IdRange>> ask,
+    ConnectionWatch connections,
+    WatchCounts counts,
+    TextWriter output,
+    TimeProvider clock
+)
 {
     /// <summary>How often the line in a terminal is written anew.</summary>
     private static readonly TimeSpan Refresh = TimeSpan.FromMilliseconds(100);
@@ -106,13 +114,15 @@ internal sealed class IdWatch(
         counts.Answered(ids, time);
         status.Clear();
         var taken = new TakenIds(plan.Sequence, ids, Key: null);
-        output.WriteLine(plan.Json
-            ? taken.Json(json =>
-            {
-                json.WriteNumber("ms", Math.Round(time.TotalMilliseconds, 3));
-                json.WriteString("member", connections.Member);
-            })
-            : taken.Lines());
+        output.WriteLine(
+            plan.Json
+                ? taken.Json(json =>
+                {
+                    json.WriteNumber("ms", Math.Round(time.TotalMilliseconds, 3));
+                    json.WriteString("member", connections.Member);
+                })
+                : taken.Lines()
+        );
         Show(status, waiting: null);
     }
 
@@ -120,7 +130,9 @@ internal sealed class IdWatch(
     {
         if (_isTerminal)
         {
-            status.Show(WatchLines.Status(counts, connections.Member, connections.Reconnects, waiting, Console.WindowWidth - 1));
+            status.Show(
+                WatchLines.Status(counts, connections.Member, connections.Reconnects, waiting, Console.WindowWidth - 1)
+            );
         }
     }
 }

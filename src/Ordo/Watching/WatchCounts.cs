@@ -5,7 +5,9 @@ namespace Ordo.Watching;
 /// <summary>What a watch has seen so far.</summary>
 internal sealed class WatchCounts(TimeProvider clock)
 {
-    /// <summary>An answer that takes longer than this is a gap: no healthy cluster on one site needs a tenth of a second.</summary>
+    /// <summary>
+    /// An answer that takes longer than this is a gap: no healthy cluster on one site needs a tenth of a second.
+    /// </summary>
     public static readonly TimeSpan GapLimit = TimeSpan.FromMilliseconds(100);
 
     private static readonly TimeSpan RateWindow = TimeSpan.FromSeconds(1);

@@ -15,9 +15,13 @@ internal sealed record ClassicEntry(int Id, string Address)
     {
         entry = null;
         var comma = text.IndexOf(Separator, StringComparison.Ordinal);
-        if (comma < 0 || text[0] != '(' || text[^1] != ')'
+        if (
+            comma < 0
+            || text[0] != '('
+            || text[^1] != ')'
             || !int.TryParse(text.AsSpan(1, comma - 1), NumberStyles.None, CultureInfo.InvariantCulture, out var id)
-            || !HostAndPort.TryParse(text[(comma + Separator.Length)..^1], out var address))
+            || !HostAndPort.TryParse(text[(comma + Separator.Length)..^1], out var address)
+        )
         {
             return false;
         }

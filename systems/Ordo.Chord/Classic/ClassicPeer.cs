@@ -24,7 +24,11 @@ internal sealed class ClassicPeer : IDisposable
     /// <summary>Asks a registry for an id.</summary>
     /// <exception cref="RpcException">The call did not end well; so it is with all methods here.</exception>
     public Task<register_output> RegisterAsync(HostAndPort self, CancellationToken cancellation = default) =>
-        _calls.registerAsync(new register_input { Ipaddr = self.Host, Port = $"{self.Port}" }, cancellationToken: cancellation)
+        _calls
+            .registerAsync(
+                new register_input { Ipaddr = self.Host, Port = $"{self.Port}" },
+                cancellationToken: cancellation
+            )
             .ResponseAsync;
 
     public Task<deregister_output> DeregisterAsync(int id, CancellationToken cancellation = default) =>

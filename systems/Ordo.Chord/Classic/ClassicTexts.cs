@@ -1,6 +1,8 @@
 namespace Ordo.Chord.Classic;
 
-/// <summary>The words that travel in the teaching ring, to the letter (specs/s08 §3): existing programs compare and print them.</summary>
+/// <summary>
+/// The words that travel in the teaching ring, to the letter (specs/s08 §3): existing programs compare and print them.
+/// </summary>
 internal static class ClassicTexts
 {
     /// <summary>What a registry calls itself.</summary>

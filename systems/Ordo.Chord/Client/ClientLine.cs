@@ -3,9 +3,7 @@ namespace Ordo.Chord.Client;
 /// <summary>What a line of the interactive client asks for (specs/s08 §7).</summary>
 internal abstract record ClientLine
 {
-    private ClientLine()
-    {
-    }
+    private ClientLine() { }
 
     public sealed record Nothing : ClientLine;
 

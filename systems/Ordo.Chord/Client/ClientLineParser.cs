@@ -2,12 +2,14 @@ namespace Ordo.Chord.Client;
 
 /// <summary>Reads lines of the interactive client.</summary>
 /// <remarks>
-/// A key may be any text: all that stands behind <c>find</c> and <c>remove</c>, or for <c>save</c> what stands in the first pair of quotes,
-/// straight or typographic. The text is the rest of the line behind one blank. Both are taken to the letter.
+/// A key may be any text: all that stands behind <c>find</c> and <c>remove</c>, or for <c>save</c> what stands in the
+/// first pair of quotes, straight or typographic. The text is the rest of the line behind one blank. Both are taken to
+/// the letter.
 /// </remarks>
 internal static class ClientLineParser
 {
-    private const string Commands = "There is: connect <ip>:<port>, get_info, save \"<key>\" <text>, find <key>, remove <key>, quit";
+    private const string Commands =
+        "There is: connect <ip>:<port>, get_info, save \"<key>\" <text>, find <key>, remove <key>, quit";
     private const string HowToSave = "The key stands in quotes: save \"<key>\" <text>";
     private const string HowToConnect = "The address is missing: connect <ip>:<port>";
 
@@ -23,7 +25,9 @@ internal static class ClientLineParser
         return word switch
         {
             "" => new ClientLine.Nothing(),
-            "connect" => rest.Trim() is { Length: > 0 } address ? new ClientLine.Connect(address) : new ClientLine.Wrong(HowToConnect),
+            "connect" => rest.Trim() is { Length: > 0 } address
+                ? new ClientLine.Connect(address)
+                : new ClientLine.Wrong(HowToConnect),
             "get_info" => new ClientLine.GetInfo(),
             "save" => ParseSave(rest.TrimStart()),
             "find" => new ClientLine.Find(rest),
@@ -50,7 +54,9 @@ internal static class ClientLineParser
         return new ClientLine.Save(rest[1..end], text.StartsWith(' ') ? text[1..] : text);
     }
 
-    /// <summary>Where the key ends: at a mark like the first, so that it may hold the other kind; else at one of that kind.</summary>
+    /// <summary>
+    /// Where the key ends: at a mark like the first, so that it may hold the other kind; else at one of that kind.
+    /// </summary>
     private static int EndOfKey(string rest)
     {
         var (straight, typographic) = (rest.IndexOf('"', 1), rest.AsSpan(1).IndexOfAny('\u201D', '\u201C') + 1);

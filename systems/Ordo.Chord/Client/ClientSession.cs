@@ -12,7 +12,9 @@ internal sealed class ClientSession(TextReader input, TextWriter output) : IDisp
     /// <summary>How long somebody gets to say what it is.</summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long an answer may take: a node tries a lookup for five seconds, and its answer takes a moment more.</summary>
+    /// <summary>
+    /// How long an answer may take: a node tries a lookup for five seconds, and its answer takes a moment more.
+    /// </summary>
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(6);
 
     private const string Prompt = "> ";
@@ -31,7 +33,9 @@ internal sealed class ClientSession(TextReader input, TextWriter output) : IDisp
                 await ConnectAsync(first, stop);
             }
 
-            while (await ReadAsync(stop) is { } line && ClientLineParser.Parse(line) is not ClientLine.Quit and var asked)
+            while (
+                await ReadAsync(stop) is { } line && ClientLineParser.Parse(line) is not ClientLine.Quit and var asked
+            )
             {
                 await AnswerAsync(asked, stop);
             }
@@ -61,17 +65,19 @@ internal sealed class ClientSession(TextReader input, TextWriter output) : IDisp
     {
         try
         {
-            await (line switch
-            {
-                ClientLine.Nothing => Task.CompletedTask,
-                ClientLine.Wrong wrong => SayAsync(wrong.Advice),
-                ClientLine.Connect connect => ConnectAsync(connect.Address, stop),
-                ClientLine.GetInfo => ShowInfoAsync(stop),
-                ClientLine.Save save => WithNodeAsync(node => SaveAsync(node, save, stop)),
-                ClientLine.Find find => WithNodeAsync(node => FindAsync(node, find.Key, stop)),
-                ClientLine.Remove remove => WithNodeAsync(node => RemoveAsync(node, remove.Key, stop)),
-                _ => throw new InvalidOperationException($"No answer to {line}."),
-            });
+            await (
+                line switch
+                {
+                    ClientLine.Nothing => Task.CompletedTask,
+                    ClientLine.Wrong wrong => SayAsync(wrong.Advice),
+                    ClientLine.Connect connect => ConnectAsync(connect.Address, stop),
+                    ClientLine.GetInfo => ShowInfoAsync(stop),
+                    ClientLine.Save save => WithNodeAsync(node => SaveAsync(node, save, stop)),
+                    ClientLine.Find find => WithNodeAsync(node => FindAsync(node, find.Key, stop)),
+                    ClientLine.Remove remove => WithNodeAsync(node => RemoveAsync(node, remove.Key, stop)),
+                    _ => throw new InvalidOperationException($"No answer to {line}."),
+                }
+            );
         }
         catch (RpcException failure)
         {
@@ -82,22 +88,27 @@ internal sealed class ClientSession(TextReader input, TextWriter output) : IDisp
     private async Task ConnectAsync(string address, CancellationToken stop)
     {
         _connection?.Dispose();
-        (_connection, var found) = HostAndPort.TryParse(address, out var parsed) ? await Connection.TryOpenAsync(parsed, ConnectTimeout, AnswerTimeout, stop) : default;
-        Say(_connection switch
-        {
-            null => $"There is no Registry/Node on this address{(found is null ? "" : $": {found}")}",
-            { IsRegistry: true } => "Connected to registry",
-            { NodeId: { } id } => $"Connected to node {id}",
-            _ => "Connected to node",
-        });
+        (_connection, var found) = HostAndPort.TryParse(address, out var parsed)
+            ? await Connection.TryOpenAsync(parsed, ConnectTimeout, AnswerTimeout, stop)
+            : default;
+        Say(
+            _connection switch
+            {
+                null => $"There is no Registry/Node on this address{(found is null ? "" : $": {found}")}",
+                { IsRegistry: true } => "Connected to registry",
+                { NodeId: { } id } => $"Connected to node {id}",
+                _ => "Connected to node",
+            }
+        );
     }
 
-    private Task ShowInfoAsync(CancellationToken stop) => _connection switch
-    {
-        null => SayAsync("You are not connected"),
-        { IsRegistry: true } registry => ShowNodesAsync(registry.Peer, stop),
-        { } node => ShowFingersAsync(node.Peer, stop),
-    };
+    private Task ShowInfoAsync(CancellationToken stop) =>
+        _connection switch
+        {
+            null => SayAsync("You are not connected"),
+            { IsRegistry: true } registry => ShowNodesAsync(registry.Peer, stop),
+            { } node => ShowFingersAsync(node.Peer, stop),
+        };
 
     private async Task ShowNodesAsync(ClassicPeer registry, CancellationToken stop)
     {
@@ -118,12 +129,13 @@ internal sealed class ClientSession(TextReader input, TextWriter output) : IDisp
         }
     }
 
-    private Task WithNodeAsync(Func<ClassicPeer, Task> act) => _connection switch
-    {
-        null => SayAsync("You are not connected"),
-        { IsRegistry: true } => SayAsync("You are not connected with a node"),
-        { } node => act(node.Peer),
-    };
+    private Task WithNodeAsync(Func<ClassicPeer, Task> act) =>
+        _connection switch
+        {
+            null => SayAsync("You are not connected"),
+            { IsRegistry: true } => SayAsync("You are not connected with a node"),
+            { } node => act(node.Peer),
+        };
 
     private async Task SaveAsync(ClassicPeer node, ClientLine.Save save, CancellationToken stop)
     {
@@ -135,7 +147,11 @@ internal sealed class ClientSession(TextReader input, TextWriter output) : IDisp
         else
         {
             // The message is the id of the node that holds the key; anything else is another reason.
-            Say(int.TryParse(answer.Message, out _) ? $"False, key {save.Key} already exists" : $"False, {answer.Message}");
+            Say(
+                int.TryParse(answer.Message, out _)
+                    ? $"False, key {save.Key} already exists"
+                    : $"False, {answer.Message}"
+            );
         }
     }
 
@@ -150,7 +166,11 @@ internal sealed class ClientSession(TextReader input, TextWriter output) : IDisp
         else
         {
             var reason = answer.Message;
-            Say(reason.StartsWith("False, ", StringComparison.Ordinal) ? reason : $"False, {(reason.Length > 0 ? reason : $"{key} is not there")}");
+            Say(
+                reason.StartsWith("False, ", StringComparison.Ordinal)
+                    ? reason
+                    : $"False, {(reason.Length > 0 ? reason : $"{key} is not there")}"
+            );
         }
     }
 
@@ -161,7 +181,8 @@ internal sealed class ClientSession(TextReader input, TextWriter output) : IDisp
     }
 
     /// <summary>An entry that is none is shown as it came.</summary>
-    private void SayEntry(string entry) => Say(ClassicEntry.TryParse(entry, out var node) ? $"{node.Id}: {node.Address}" : entry);
+    private void SayEntry(string entry) =>
+        Say(ClassicEntry.TryParse(entry, out var node) ? $"{node.Id}: {node.Address}" : entry);
 
     private Task SayAsync(string line)
     {

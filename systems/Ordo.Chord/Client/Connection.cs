@@ -8,7 +8,8 @@ namespace Ordo.Chord.Client;
 /// <summary>Whom the client talks to.</summary>
 internal sealed class Connection : IDisposable
 {
-    private Connection(ClassicPeer peer, bool isRegistry, int? nodeId) => (Peer, IsRegistry, NodeId) = (peer, isRegistry, nodeId);
+    private Connection(ClassicPeer peer, bool isRegistry, int? nodeId) =>
+        (Peer, IsRegistry, NodeId) = (peer, isRegistry, nodeId);
 
     public ClassicPeer Peer { get; }
 
@@ -22,7 +23,12 @@ internal sealed class Connection : IDisposable
 
     /// <summary>Asks whoever is at an address what it is.</summary>
     /// <returns>Null when nobody is there, or somebody else; then with what was found instead, if anything.</returns>
-    public static async Task<(Connection? Connection, string? Found)> TryOpenAsync(HostAndPort address, TimeSpan connectTimeout, TimeSpan answerTimeout, CancellationToken stop)
+    public static async Task<(Connection? Connection, string? Found)> TryOpenAsync(
+        HostAndPort address,
+        TimeSpan connectTimeout,
+        TimeSpan answerTimeout,
+        CancellationToken stop
+    )
     {
         var peer = new ClassicPeer(address, answerTimeout);
         string? found;
@@ -34,7 +40,10 @@ internal sealed class Connection : IDisposable
             if (type is ClassicTexts.RegistryType or ClassicTexts.NodeType)
             {
                 var isRegistry = type == ClassicTexts.RegistryType;
-                return (new Connection(peer, isRegistry, isRegistry ? null : await IdOfAsync(peer, limit.Token, stop)), null);
+                return (
+                    new Connection(peer, isRegistry, isRegistry ? null : await IdOfAsync(peer, limit.Token, stop)),
+                    null
+                );
             }
 
             found = $"it calls itself '{type}'";

@@ -31,7 +31,16 @@ internal sealed class RingClient : IDisposable
     /// <summary>Saves a text.</summary>
     /// <exception cref="RpcException">The call did not end well; so it is with all methods here.</exception>
     public Task<PutReply> PutAsync(string key, string text, bool onlyIfAbsent, CancellationToken cancellation) =>
-        _calls.PutAsync(new PutRequest { Key = key, Text = text, OnlyIfAbsent = onlyIfAbsent }, cancellationToken: cancellation)
+        _calls
+            .PutAsync(
+                new PutRequest
+                {
+                    Key = key,
+                    Text = text,
+                    OnlyIfAbsent = onlyIfAbsent,
+                },
+                cancellationToken: cancellation
+            )
             .ResponseAsync;
 
     public Task<RemoveReply> RemoveAsync(string key, CancellationToken cancellation) =>

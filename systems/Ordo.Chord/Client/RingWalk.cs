@@ -8,7 +8,9 @@ using NodeRef = Ordo.Chord.Machine.NodeRef;
 
 namespace Ordo.Chord.Client;
 
-/// <summary>The whole ring as it can be seen from one node: each node is asked who stands around it, until nobody new is named.</summary>
+/// <summary>
+/// The whole ring as it can be seen from one node: each node is asked who stands around it, until nobody new is named.
+/// </summary>
 internal sealed class RingWalk(HostAndPort first) : IRingView, IDisposable
 {
     /// <summary>Larger rings are shown in part, with a word about it.</summary>
@@ -45,7 +47,14 @@ internal sealed class RingWalk(HostAndPort first) : IRingView, IDisposable
         }
         catch (RpcException failure)
         {
-            return new RingPicture("", RingId.Bits, "ring", 0, [], $"{_first.Address} does not answer: {failure.Status.Detail}");
+            return new RingPicture(
+                "",
+                RingId.Bits,
+                "ring",
+                0,
+                [],
+                $"{_first.Address} does not answer: {failure.Status.Detail}"
+            );
         }
     }
 
@@ -66,6 +75,7 @@ internal sealed class RingWalk(HostAndPort first) : IRingView, IDisposable
             _walking.Release();
         }
     }
+
     public async Task<NodePicture?> NodeAsync(string id, CancellationToken ct)
     {
         if (!_addresses.ContainsKey(id))
@@ -82,7 +92,18 @@ internal sealed class RingWalk(HostAndPort first) : IRingView, IDisposable
         var seen = await AskAsync(new NodeRef(place, address), client, ct);
         return seen.Told is { } told
             ? Shown(SpaceOf(told), told)
-            : new NodePicture(id, id[..8], address, null, [], [], null, null, place.Turn, seen.IsLive ? NodePicture.Classic : null);
+            : new NodePicture(
+                id,
+                id[..8],
+                address,
+                null,
+                [],
+                [],
+                null,
+                null,
+                place.Turn,
+                seen.IsLive ? NodePicture.Classic : null
+            );
     }
 
     public async Task<LookupPicture> LookupAsync(string key, CancellationToken ct)
@@ -103,11 +124,29 @@ internal sealed class RingWalk(HostAndPort first) : IRingView, IDisposable
             var way = await _first.LookUpAsync(key, ct);
             var text = way.Found ? await TextAsync(key, ct) : null;
             string[] path = [.. way.Path.Select(RingCodec.ToNode).OfType<NodeRef>().Select(node => node.Id.ToString())];
-            return new LookupPicture(key, space.Show(place), place.Turn, path, path.LastOrDefault() ?? "", way.Found, text, null);
+            return new LookupPicture(
+                key,
+                space.Show(place),
+                place.Turn,
+                path,
+                path.LastOrDefault() ?? "",
+                way.Found,
+                text,
+                null
+            );
         }
         catch (RpcException failure)
         {
-            return new LookupPicture(key, space.Show(place), place.Turn, [], "", Found: false, null, failure.Status.Detail);
+            return new LookupPicture(
+                key,
+                space.Show(place),
+                place.Turn,
+                [],
+                "",
+                Found: false,
+                null,
+                failure.Status.Detail
+            );
         }
     }
 
@@ -122,22 +161,44 @@ internal sealed class RingWalk(HostAndPort first) : IRingView, IDisposable
         _walking.Dispose();
     }
 
-    private static RingSpace SpaceOf(Description node) => new(node.Bits, node.Hash == "sha1" ? KeyHash.Sha1 : KeyHash.Adler32);
+    private static RingSpace SpaceOf(Description node) =>
+        new(node.Bits, node.Hash == "sha1" ? KeyHash.Sha1 : KeyHash.Adler32);
 
     /// <summary>Itself, its companions, and those who stand around it.</summary>
     private static IEnumerable<NodeRef> Named(Description node) =>
-        node.Successors.Concat(node.Here).Append(node.Self).Append(node.Predecessor).Select(RingCodec.ToNode).OfType<NodeRef>();
+        node
+            .Successors.Concat(node.Here)
+            .Append(node.Self)
+            .Append(node.Predecessor)
+            .Select(RingCodec.ToNode)
+            .OfType<NodeRef>();
 
-    /// <summary>Each place once: where several addresses claim one, the one that answers, and a word about it.</summary>
+    /// <summary>
+    /// Each place once: where several addresses claim one, the one that answers, and a word about it.
+    /// </summary>
     private static RingPicture PictureOf(Description start, IReadOnlyList<Seen> found, bool isWhole)
     {
         var space = SpaceOf(start);
         var places = found
-            .GroupBy(seen => seen.Node.Id, (_, claims) => claims.OrderByDescending(seen => seen.IsLive).ThenBy(seen => seen.Node.Address, StringComparer.Ordinal).ToList())
+            .GroupBy(
+                seen => seen.Node.Id,
+                (_, claims) =>
+                    claims
+                        .OrderByDescending(seen => seen.IsLive)
+                        .ThenBy(seen => seen.Node.Address, StringComparer.Ordinal)
+                        .ToList()
+            )
             .OrderBy(claims => claims[0].Node.Id)
             .ToList();
-        List<string> problems = [.. places.Where(claims => claims.Count > 1).Take(MaxClashesTold)
-            .Select(claims => $"The place {space.Show(claims[0].Node.Id)} is claimed by {claims[0].Node.Address} and by {claims[1].Node.Address}.")];
+        List<string> problems =
+        [
+            .. places
+                .Where(claims => claims.Count > 1)
+                .Take(MaxClashesTold)
+                .Select(claims =>
+                    $"The place {space.Show(claims[0].Node.Id)} is claimed by {claims[0].Node.Address} and by {claims[1].Node.Address}."
+                ),
+        ];
         if (!isWhole)
         {
             problems.Add($"The ring has more than {MaxNodes} nodes; these are the first that were found.");
@@ -149,7 +210,8 @@ internal sealed class RingWalk(HostAndPort first) : IRingView, IDisposable
             start.Mode,
             start.Replicas,
             [.. places.Select(claims => Shown(space, claims[0]))],
-            problems.Count > 0 ? string.Join(' ', problems) : null);
+            problems.Count > 0 ? string.Join(' ', problems) : null
+        );
     }
 
     private static RingNode Shown(RingSpace space, Seen seen) =>
@@ -160,7 +222,8 @@ internal sealed class RingWalk(HostAndPort first) : IRingView, IDisposable
             seen.Node.Address,
             seen.Told?.Keys,
             seen.Told?.Copies,
-            seen.IsLive ? RingNode.Live : RingNode.Silent);
+            seen.IsLive ? RingNode.Live : RingNode.Silent
+        );
 
     private static NodePicture Shown(RingSpace space, Description node)
     {
@@ -175,7 +238,8 @@ internal sealed class RingWalk(HostAndPort first) : IRingView, IDisposable
             node.Keys,
             node.Copies,
             RingCodec.TryRead(node.RangeStart, out var start) ? start.Turn : self.Id.Turn,
-            NodePicture.Ordo);
+            NodePicture.Ordo
+        );
     }
 
     private static IEnumerable<FingerPicture> Fingers(Description node)
@@ -222,7 +286,9 @@ internal sealed class RingWalk(HostAndPort first) : IRingView, IDisposable
             next = [];
             foreach (var chunk in asked.Chunk(MaxAtOnce))
             {
-                foreach (var seen in await Task.WhenAll(chunk.Select(node => AskAsync(node, KeptClientOf(node.Address), ct))))
+                foreach (
+                    var seen in await Task.WhenAll(chunk.Select(node => AskAsync(node, KeptClientOf(node.Address), ct)))
+                )
                 {
                     found[seen.Node] = seen;
                     next.UnionWith(seen.Told is { } told ? Named(told) : []);
@@ -255,7 +321,8 @@ internal sealed class RingWalk(HostAndPort first) : IRingView, IDisposable
         }
     }
 
-    private static bool IsSound(Description told) => RingCodec.ToNode(told.Self) is not null && told.Bits is >= 1 and <= RingId.Bits;
+    private static bool IsSound(Description told) =>
+        RingCodec.ToNode(told.Self) is not null && told.Bits is >= 1 and <= RingId.Bits;
 
     private static Description Bounded(Description told)
     {
@@ -264,7 +331,8 @@ internal sealed class RingWalk(HostAndPort first) : IRingView, IDisposable
         return told;
     }
 
-    private static RingClient? ClientOf(string address) => HostAndPort.TryParse(address, out var parsed) ? new RingClient(parsed, AnswerTimeout) : null;
+    private static RingClient? ClientOf(string address) =>
+        HostAndPort.TryParse(address, out var parsed) ? new RingClient(parsed, AnswerTimeout) : null;
 
     private RingClient? KeptClientOf(string address)
     {

@@ -4,36 +4,55 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Commands;
 
-/// <summary>Arguments that several verbs of the ring share, each with its limits in the line that refuses a wrong value.</summary>
+/// <summary>
+/// Arguments that several verbs of the ring share, each with its limits in the line that refuses a wrong value.
+/// </summary>
 internal static class Arguments
 {
     private const string Loopback = "127.0.0.1";
 
     /// <summary>Where to listen: <c>ip:port</c>, or a port alone, which is one of this machine only.</summary>
-    public static Argument<HostAndPort> Listen(string description) => new("address")
-    {
-        Description = description,
-        HelpName = "HOST:PORT",
-        CustomParser = result => VerbOptions.ParseAddress(result, result.Tokens[0].Value, "the address", Loopback),
-    };
+    public static Argument<HostAndPort> Listen(string description) =>
+        new("address")
+        {
+            Description = description,
+            HelpName = "HOST:PORT",
+            CustomParser = result => VerbOptions.ParseAddress(result, result.Tokens[0].Value, "the address", Loopback),
+        };
 
     /// <summary>Somebody's address, <c>ip:port</c>; null when none is given.</summary>
-    public static Argument<HostAndPort?> OptionalAddress(string description) => new("address")
-    {
-        Description = description,
-        HelpName = "HOST:PORT",
-        Arity = ArgumentArity.ZeroOrOne,
-        CustomParser = result => result.Tokens.Count == 0 ? null : VerbOptions.ParseAddress(result, result.Tokens[0].Value, "the address"),
-    };
+    public static Argument<HostAndPort?> OptionalAddress(string description) =>
+        new("address")
+        {
+            Description = description,
+            HelpName = "HOST:PORT",
+            Arity = ArgumentArity.ZeroOrOne,
+            CustomParser = result =>
+                result.Tokens.Count == 0
+                    ? null
+                    : VerbOptions.ParseAddress(result, result.Tokens[0].Value, "the address"),
+        };
 
     /// <summary>One or two addresses, <c>ip:port</c>.</summary>
-    public static Argument<IReadOnlyList<HostAndPort>> Addresses(string description) => new("addresses")
-    {
-        Description = description,
-        HelpName = "[REGISTRY] HOST:PORT",
-        Arity = new ArgumentArity(1, 2),
-        CustomParser = result => [.. result.Tokens.Select(token => VerbOptions.ParseAddress(result, token.Value, "the address", Loopback)).OfType<HostAndPort>()],
-    };
+    public static Argument<IReadOnlyList<HostAndPort>> Addresses(string description) =>
+        new("addresses")
+        {
+            Description = description,
+            HelpName = "[REGISTRY] HOST:PORT",
+            Arity = new ArgumentArity(1, 2),
+            CustomParser = result =>
+                [
+                    .. result
+                        .Tokens.Select(token => VerbOptions.ParseAddress(result, token.Value, "the address", Loopback))
+                        .OfType<HostAndPort>(),
+                ],
+        };
 
-    public static Argument<int> Bits() => VerbOptions.NumberArgument("M", "How many bits an id has: the ring has 2^M places.", 1, RingSpace.MaxClassicBits);
+    public static Argument<int> Bits() =>
+        VerbOptions.NumberArgument(
+            "M",
+            "How many bits an id has: the ring has 2^M places.",
+            1,
+            RingSpace.MaxClassicBits
+        );
 }

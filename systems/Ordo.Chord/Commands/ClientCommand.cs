@@ -14,17 +14,20 @@ internal static class ClientCommand
             "Reads lines and asks the registry or a node: connect <ip>:<port>, get_info, save \"<key>\" <text>, find <key>, remove <key>, quit. It talks to registries and nodes of other implementations too.",
             "ordo chord client",
             "ordo chord client 127.0.0.1:5001",
-            "printf 'save \"Kazan\" a text\\nfind Kazan\\n' | ordo chord client 127.0.0.1:5001")
+            "printf 'save \"Kazan\" a text\\nfind Kazan\\n' | ordo chord client 127.0.0.1:5001"
+        )
         {
             address,
         };
-        verb.SetAction(async (parsed, _) =>
-        {
-            using var stop = new StopSignals();
-            using var session = new ClientSession(Console.In, Console.Out);
-            await session.RunAsync(parsed.GetValue(address)?.ToString(), stop.Token);
-            return 0;
-        });
+        verb.SetAction(
+            async (parsed, _) =>
+            {
+                using var stop = new StopSignals();
+                using var session = new ClientSession(Console.In, Console.Out);
+                await session.RunAsync(parsed.GetValue(address)?.ToString(), stop.Token);
+                return 0;
+            }
+        );
         return verb;
     }
 }

@@ -12,7 +12,10 @@ internal static class KeyCommands
 {
     private const string FromStandardInput = "-";
 
-    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+    private static readonly UTF8Encoding StrictUtf8 = new(
+        encoderShouldEmitUTF8Identifier: false,
+        throwOnInvalidBytes: true
+    );
 
     /// <summary><c>ordo chord get KEY</c>.</summary>
     public static Verb CreateGet()
@@ -24,25 +27,43 @@ internal static class KeyCommands
             "get",
             "Prints the text under a key; exit code 1 when there is none.",
             "ordo chord get Kazan",
-            "ordo chord get 'some key' --node 127.0.0.1:7520 --json")
+            "ordo chord get 'some key' --node 127.0.0.1:7520 --json"
+        )
         {
-            key, node, json,
+            key,
+            node,
+            json,
         };
-        verb.SetAction(async (parsed, cancellation) =>
-        {
-            var name = parsed.GetRequiredValue(key);
-            var answer = await parsed.AskAsync(node, (client, token) => GetAsync(client, name, token), cancellation);
-            if (parsed.GetValue(json))
+        verb.SetAction(
+            async (parsed, cancellation) =>
             {
-                Console.Out.WriteLine(JsonText.Of(new { key = name, text = answer.Text, node = answer.Owner.Address }));
-            }
-            else
-            {
-                Console.Out.WriteLine(answer.Text);
-            }
+                var name = parsed.GetRequiredValue(key);
+                var answer = await parsed.AskAsync(
+                    node,
+                    (client, token) => GetAsync(client, name, token),
+                    cancellation
+                );
+                if (parsed.GetValue(json))
+                {
+                    Console.Out.WriteLine(
+                        JsonText.Of(
+                            new
+                            {
+                                key = name,
+                                text = answer.Text,
+                                node = answer.Owner.Address,
+                            }
+                        )
+                    );
+                }
+                else
+                {
+                    Console.Out.WriteLine(answer.Text);
+                }
 
-            return 0;
-        });
+                return 0;
+            }
+        );
         return verb;
     }
 
@@ -50,32 +71,53 @@ internal static class KeyCommands
     public static Verb CreatePut()
     {
         var key = Key();
-        var text = new Argument<string>("text") { Description = $"The text, up to {ChordOptions.MaxTextBytes} bytes; '{FromStandardInput}' reads it from the standard input.", HelpName = "TEXT" };
-        var absent = new Option<bool>("--if-absent") { Description = "Leave a key alone that has a text; exit code 1 then." };
+        var text = new Argument<string>("text")
+        {
+            Description =
+                $"The text, up to {ChordOptions.MaxTextBytes} bytes; '{FromStandardInput}' reads it from the standard input.",
+            HelpName = "TEXT",
+        };
+        var absent = new Option<bool>("--if-absent")
+        {
+            Description = "Leave a key alone that has a text; exit code 1 then.",
+        };
         var node = NodeOption.Create();
         var json = VerbOptions.Json();
         var verb = new Verb(
             "put",
             "Saves a text under a key, over the one that is there. It is acknowledged once every node that is to hold it has it.",
             "ordo chord put Kazan 'This is text for Kazan'",
-            "ordo chord put notes - < notes.txt")
+            "ordo chord put notes - < notes.txt"
+        )
         {
-            key, text, absent, node, json,
+            key,
+            text,
+            absent,
+            node,
+            json,
         };
-        verb.SetAction(async (parsed, cancellation) =>
-        {
-            var name = parsed.GetRequiredValue(key);
-            var given = parsed.GetRequiredValue(text);
-            var value = given == FromStandardInput ? await ReadInputAsync(cancellation) : given;
-            var answer = await parsed.AskAsync(node, (client, token) => client.PutAsync(name, value, parsed.GetValue(absent), token), cancellation);
-            if (!answer.Saved)
+        verb.SetAction(
+            async (parsed, cancellation) =>
             {
-                throw new CommandException($"'{name}' has a text already, on {answer.Owner.Address}: nothing was changed.");
-            }
+                var name = parsed.GetRequiredValue(key);
+                var given = parsed.GetRequiredValue(text);
+                var value = given == FromStandardInput ? await ReadInputAsync(cancellation) : given;
+                var answer = await parsed.AskAsync(
+                    node,
+                    (client, token) => client.PutAsync(name, value, parsed.GetValue(absent), token),
+                    cancellation
+                );
+                if (!answer.Saved)
+                {
+                    throw new CommandException(
+                        $"'{name}' has a text already, on {answer.Owner.Address}: nothing was changed."
+                    );
+                }
 
-            Tell(parsed.GetValue(json), "saved", name, answer.Owner.Address);
-            return 0;
-        });
+                Tell(parsed.GetValue(json), "saved", name, answer.Owner.Address);
+                return 0;
+            }
+        );
         return verb;
     }
 
@@ -85,19 +127,30 @@ internal static class KeyCommands
         var key = Key();
         var node = NodeOption.Create();
         var json = VerbOptions.Json();
-        var verb = new Verb("rm", "Removes a key; exit code 1 when it has no text.", "ordo chord rm Kazan") { key, node, json };
-        verb.SetAction(async (parsed, cancellation) =>
+        var verb = new Verb("rm", "Removes a key; exit code 1 when it has no text.", "ordo chord rm Kazan")
         {
-            var name = parsed.GetRequiredValue(key);
-            var answer = await parsed.AskAsync(node, (client, token) => client.RemoveAsync(name, token), cancellation);
-            if (!answer.Removed)
+            key,
+            node,
+            json,
+        };
+        verb.SetAction(
+            async (parsed, cancellation) =>
             {
-                throw new CommandException($"there is no text under '{name}'.");
-            }
+                var name = parsed.GetRequiredValue(key);
+                var answer = await parsed.AskAsync(
+                    node,
+                    (client, token) => client.RemoveAsync(name, token),
+                    cancellation
+                );
+                if (!answer.Removed)
+                {
+                    throw new CommandException($"there is no text under '{name}'.");
+                }
 
-            Tell(parsed.GetValue(json), "removed", name, answer.Owner.Address);
-            return 0;
-        });
+                Tell(parsed.GetValue(json), "removed", name, answer.Owner.Address);
+                return 0;
+            }
+        );
         return verb;
     }
 
@@ -113,7 +166,9 @@ internal static class KeyCommands
         }
     }
 
-    /// <summary>The text on the standard input, to the letter; of one that is too long no more is read than shows it.</summary>
+    /// <summary>
+    /// The text on the standard input, to the letter; of one that is too long no more is read than shows it.
+    /// </summary>
     private static async Task<string> ReadInputAsync(CancellationToken cancellation)
     {
         await using var input = Console.OpenStandardInput();
@@ -134,13 +189,23 @@ internal static class KeyCommands
         }
     }
 
-    private static Argument<string> Key() => new("key") { Description = "Any text, the empty one included.", HelpName = "KEY" };
+    private static Argument<string> Key() =>
+        new("key") { Description = "Any text, the empty one included.", HelpName = "KEY" };
 
     private static void Tell(bool json, string what, string key, string address)
     {
         if (json)
         {
-            Console.Out.WriteLine(JsonText.Of(new { key, done = what, node = address }));
+            Console.Out.WriteLine(
+                JsonText.Of(
+                    new
+                    {
+                        key,
+                        done = what,
+                        node = address,
+                    }
+                )
+            );
         }
         else
         {

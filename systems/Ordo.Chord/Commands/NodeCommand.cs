@@ -17,9 +17,19 @@ internal static class NodeCommand
     {
         var addresses = Arguments.Addresses("Its own address; with a registry, the registry's address first.");
         var join = VerbOptions.AddressOption("--join", "Join the ring of this node, without a registry.");
-        var bits = VerbOptions.Number("--bits", "How many bits an id has, in a ring without a registry. All its nodes must have the same. Default 160.", 1, RingId.Bits);
+        var bits = VerbOptions.Number(
+            "--bits",
+            "How many bits an id has, in a ring without a registry. All its nodes must have the same. Default 160.",
+            1,
+            RingId.Bits
+        );
         var replicas = VerbOptions.Number("--replicas", "How many nodes hold each key. Default 3.", 1, MaxReplicas);
-        var virtuals = VerbOptions.Number("--virtual", "How many places the node has, in a ring without a registry. Default 1.", 1, MaxVirtualNodes);
+        var virtuals = VerbOptions.Number(
+            "--virtual",
+            "How many places the node has, in a ring without a registry. Default 1.",
+            1,
+            MaxVirtualNodes
+        );
         var web = VerbOptions.Number("--web", "The port of its page, a picture of the ring.", 1, ushort.MaxValue);
         var child = ParentPipe.CreateOption();
         var verb = new Verb(
@@ -27,31 +37,48 @@ internal static class NodeCommand
             "Runs a node. Alone it begins a ring; with a registry, or --join, it comes onto one. Ctrl-C hands its keys to the next node and ends it.",
             "ordo chord node 127.0.0.1:5000 127.0.0.1:5001",
             "ordo chord node 127.0.0.1:7510 --web 7511",
-            "ordo chord node 127.0.0.1:7520 --join 127.0.0.1:7510")
+            "ordo chord node 127.0.0.1:7520 --join 127.0.0.1:7510"
+        )
         {
-            addresses, join, bits, replicas, virtuals, web, child,
+            addresses,
+            join,
+            bits,
+            replicas,
+            virtuals,
+            web,
+            child,
         };
-        verb.SetAction((parsed, _) =>
-        {
-            var given = parsed.GetRequiredValue(addresses);
-            var registry = given.Count == 2 ? given[0] : null;
-            if (registry is not null && (parsed.GetValue(join) ?? (object?)parsed.GetValue(virtuals) ?? parsed.GetValue(bits)) is not null)
+        verb.SetAction(
+            (parsed, _) =>
             {
-                throw new CommandException("a registry hands out the place: --join, --bits and --virtual are for rings without one.", CommandException.Usage);
-            }
-
-            return RunAsync(
-                new NodeServerOptions(given[^1])
+                var given = parsed.GetRequiredValue(addresses);
+                var registry = given.Count == 2 ? given[0] : null;
+                if (
+                    registry is not null
+                    && (parsed.GetValue(join) ?? (object?)parsed.GetValue(virtuals) ?? parsed.GetValue(bits))
+                        is not null
+                )
                 {
-                    Registry = registry,
-                    Join = parsed.GetValue(join),
-                    Bits = (int)(parsed.GetValue(bits) ?? RingId.Bits),
-                    Replicas = (int)(parsed.GetValue(replicas) ?? 3),
-                    VirtualNodes = (int)(parsed.GetValue(virtuals) ?? 1),
-                    WebPort = (int?)parsed.GetValue(web),
-                },
-                parsed.GetValue(child));
-        });
+                    throw new CommandException(
+                        "a registry hands out the place: --join, --bits and --virtual are for rings without one.",
+                        CommandException.Usage
+                    );
+                }
+
+                return RunAsync(
+                    new NodeServerOptions(given[^1])
+                    {
+                        Registry = registry,
+                        Join = parsed.GetValue(join),
+                        Bits = (int)(parsed.GetValue(bits) ?? RingId.Bits),
+                        Replicas = (int)(parsed.GetValue(replicas) ?? 3),
+                        VirtualNodes = (int)(parsed.GetValue(virtuals) ?? 1),
+                        WebPort = (int?)parsed.GetValue(web),
+                    },
+                    parsed.GetValue(child)
+                );
+            }
+        );
         return verb;
     }
 
@@ -60,16 +87,21 @@ internal static class NodeCommand
         var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var orphaned = ParentPipe.Watch(endsWithInput);
         using var starting = CancellationTokenSource.CreateLinkedTokenSource(orphaned);
-        using var stop = new StopSignals(() =>
-        {
-            stopped.TrySetResult();
-            starting.Cancel();
-        },
-        leavesTerminalToParent: endsWithInput);
+        using var stop = new StopSignals(
+            () =>
+            {
+                stopped.TrySetResult();
+                starting.Cancel();
+            },
+            leavesTerminalToParent: endsWithInput
+        );
         try
         {
             await using var server = await NodeServer.StartAsync(options, Console.Out, ErrorLine.Tell, starting.Token);
-            if (await Task.WhenAny(stopped.Task, server.Ended).WaitAsync(orphaned) is var first && first == stopped.Task)
+            if (
+                await Task.WhenAny(stopped.Task, server.Ended).WaitAsync(orphaned) is var first
+                && first == stopped.Task
+            )
             {
                 await server.LeaveAsync();
             }
@@ -90,11 +122,16 @@ internal static class NodeCommand
         }
     }
 
-    private static CommandException Explain(HostAndPort registry, RpcException failure) => new(failure.StatusCode switch
-    {
-        StatusCode.Unavailable when PeerChannel.IsUnseen(failure) => $"no registry answers at {registry} ({failure.Status.Detail}): start one with 'ordo chord registry {registry} 5'.",
-        StatusCode.Unimplemented => $"{registry} is a node, not a registry: the registry's address stands first, or '--join {registry}' leads onto the ring of a node of ours.",
-        StatusCode.FailedPrecondition => $"the registry at {registry} refuses: {failure.Status.Detail}.",
-        _ => $"the registry at {registry}: {failure.Status.Detail}.",
-    });
+    private static CommandException Explain(HostAndPort registry, RpcException failure) =>
+        new(
+            failure.StatusCode switch
+            {
+                StatusCode.Unavailable when PeerChannel.IsUnseen(failure) =>
+                    $"no registry answers at {registry} ({failure.Status.Detail}): start one with 'ordo chord registry {registry} 5'.",
+                StatusCode.Unimplemented =>
+                    $"{registry} is a node, not a registry: the registry's address stands first, or '--join {registry}' leads onto the ring of a node of ours.",
+                StatusCode.FailedPrecondition => $"the registry at {registry} refuses: {failure.Status.Detail}.",
+                _ => $"the registry at {registry}: {failure.Status.Detail}.",
+            }
+        );
 }

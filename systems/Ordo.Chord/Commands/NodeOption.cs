@@ -6,7 +6,9 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Commands;
 
-/// <summary>The node that a verb asks: <c>--node</c>, else the environment, else the first of <c>ordo chord up</c>.</summary>
+/// <summary>
+/// The node that a verb asks: <c>--node</c>, else the environment, else the first of <c>ordo chord up</c>.
+/// </summary>
 internal static class NodeOption
 {
     private const string Variable = "ORDO_CHORD_NODE";
@@ -15,7 +17,8 @@ internal static class NodeOption
     /// <summary>A lookup is tried for five seconds; the answer takes a moment more.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(6);
 
-    public static Option<HostAndPort?> Create() => VerbOptions.AddressOption("--node", $"Any node of the ring. [{Variable}, default: {Default}]");
+    public static Option<HostAndPort?> Create() =>
+        VerbOptions.AddressOption("--node", $"Any node of the ring. [{Variable}, default: {Default}]");
 
     public static HostAndPort NodeOf(this ParseResult parsed, Option<HostAndPort?> option)
     {
@@ -25,11 +28,18 @@ internal static class NodeOption
         }
 
         var text = Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } set ? set : Default;
-        return HostAndPort.TryParse(text, out var address) ? address : throw new CommandException($"{Variable} must be HOST:PORT, not '{text}'.", CommandException.Usage);
+        return HostAndPort.TryParse(text, out var address)
+            ? address
+            : throw new CommandException($"{Variable} must be HOST:PORT, not '{text}'.", CommandException.Usage);
     }
 
     /// <summary>Asks the node something; what goes wrong becomes one line.</summary>
-    public static async Task<T> AskAsync<T>(this ParseResult parsed, Option<HostAndPort?> option, Func<RingClient, CancellationToken, Task<T>> ask, CancellationToken cancellation)
+    public static async Task<T> AskAsync<T>(
+        this ParseResult parsed,
+        Option<HostAndPort?> option,
+        Func<RingClient, CancellationToken, Task<T>> ask,
+        CancellationToken cancellation
+    )
     {
         var address = parsed.NodeOf(option);
         using var client = new RingClient(address, Timeout);
@@ -44,10 +54,15 @@ internal static class NodeOption
     }
 
     /// <summary>One line for a call that did not end well.</summary>
-    public static CommandException Explain(HostAndPort address, RpcException failure) => failure.StatusCode switch
-    {
-        StatusCode.Unavailable when PeerChannel.IsUnseen(failure) => new CommandException($"no node answers at {address}: start one with 'ordo chord up', or name another with --node."),
-        StatusCode.Unimplemented => new CommandException($"{address} is no node of ours (a classic node, or a registry): 'ordo chord client {address}' speaks to those."),
-        _ => new CommandException($"{address}: {failure.Status.Detail}."),
-    };
+    public static CommandException Explain(HostAndPort address, RpcException failure) =>
+        failure.StatusCode switch
+        {
+            StatusCode.Unavailable when PeerChannel.IsUnseen(failure) => new CommandException(
+                $"no node answers at {address}: start one with 'ordo chord up', or name another with --node."
+            ),
+            StatusCode.Unimplemented => new CommandException(
+                $"{address} is no node of ours (a classic node, or a registry): 'ordo chord client {address}' speaks to those."
+            ),
+            _ => new CommandException($"{address}: {failure.Status.Detail}."),
+        };
 }

@@ -13,30 +13,41 @@ internal static class RingCommand
     {
         var node = NodeOption.Create();
         var json = VerbOptions.Json();
-        var verb = new Verb("ring", "Shows the ring: its nodes, their places, and how many keys each has.", "ordo chord ring", "ordo chord ring --node 127.0.0.1:7520 --json") { node, json };
-        verb.SetAction(async (parsed, cancellation) =>
+        var verb = new Verb(
+            "ring",
+            "Shows the ring: its nodes, their places, and how many keys each has.",
+            "ordo chord ring",
+            "ordo chord ring --node 127.0.0.1:7520 --json"
+        )
         {
-            var address = parsed.NodeOf(node);
-            using var walk = new RingWalk(address);
-            try
+            node,
+            json,
+        };
+        verb.SetAction(
+            async (parsed, cancellation) =>
             {
-                var ring = await walk.WalkAsync(cancellation);
-                if (parsed.GetValue(json))
+                var address = parsed.NodeOf(node);
+                using var walk = new RingWalk(address);
+                try
                 {
-                    Console.Out.WriteLine(JsonText.Of(ring));
-                }
-                else
-                {
-                    Show(ring);
-                }
+                    var ring = await walk.WalkAsync(cancellation);
+                    if (parsed.GetValue(json))
+                    {
+                        Console.Out.WriteLine(JsonText.Of(ring));
+                    }
+                    else
+                    {
+                        Show(ring);
+                    }
 
-                return 0;
+                    return 0;
+                }
+                catch (RpcException failure)
+                {
+                    throw NodeOption.Explain(address, failure);
+                }
             }
-            catch (RpcException failure)
-            {
-                throw NodeOption.Explain(address, failure);
-            }
-        });
+        );
         return verb;
     }
 
@@ -45,7 +56,13 @@ internal static class RingCommand
         var table = new TextTable("node", "address", "keys", "copies", "state");
         foreach (var node in ring.Nodes)
         {
-            table.Add(node.Label, PlainLine.Of(node.Address), $"{node.Keys}", $"{node.Copies}", node.Id == ring.Self ? "asked" : node.State);
+            table.Add(
+                node.Label,
+                PlainLine.Of(node.Address),
+                $"{node.Keys}",
+                $"{node.Copies}",
+                node.Id == ring.Self ? "asked" : node.State
+            );
         }
 
         table.Write();

@@ -7,7 +7,9 @@ using Ordo.Hosting;
 
 namespace Ordo.Chord.Commands;
 
-/// <summary><c>ordo chord up</c>: a whole ring on this machine, each node in its own process, so that one can be killed.</summary>
+/// <summary>
+/// <c>ordo chord up</c>: a whole ring on this machine, each node in its own process, so that one can be killed.
+/// </summary>
 internal static class UpCommand
 {
     private const int MaxNodes = 64;
@@ -21,8 +23,18 @@ internal static class UpCommand
     public static Verb Create()
     {
         var nodes = VerbOptions.Number("--nodes", $"How many nodes. Default {DefaultNodes}.", 1, MaxNodes);
-        var basePort = VerbOptions.Number("--base-port", $"Node i has the ports base + 10·i, and one more for its page. Default {DefaultBasePort}.", 1, ushort.MaxValue - (PortsPerNode * (MaxNodes + 1)));
-        var registry = VerbOptions.Number("--registry", "Begin with a registry of a ring of 2^M places, on the base port, which hands out the places.", 1, RingSpace.MaxClassicBits);
+        var basePort = VerbOptions.Number(
+            "--base-port",
+            $"Node i has the ports base + 10·i, and one more for its page. Default {DefaultBasePort}.",
+            1,
+            ushort.MaxValue - (PortsPerNode * (MaxNodes + 1))
+        );
+        var registry = VerbOptions.Number(
+            "--registry",
+            "Begin with a registry of a ring of 2^M places, on the base port, which hands out the places.",
+            1,
+            RingSpace.MaxClassicBits
+        );
         var replicas = VerbOptions.Number("--replicas", "How many nodes hold each key. Default 3.", 1, 16);
         var json = VerbOptions.Json();
         var child = ParentPipe.CreateOption();
@@ -30,18 +42,29 @@ internal static class UpCommand
             "up",
             "Starts a whole ring on this machine: each node is a process of its own and has a page. Ctrl-C ends them all; what they hold is in memory and gone then.",
             "ordo chord up",
-            "ordo chord up --nodes 8 --registry 5 --base-port 5000")
+            "ordo chord up --nodes 8 --registry 5 --base-port 5000"
+        )
         {
-            nodes, basePort, registry, replicas, json, child,
+            nodes,
+            basePort,
+            registry,
+            replicas,
+            json,
+            child,
         };
-        verb.SetAction((parsed, _) => RunAsync(
-            new Plan(
-                (int)(parsed.GetValue(nodes) ?? DefaultNodes),
-                (int)(parsed.GetValue(basePort) ?? DefaultBasePort),
-                (int?)parsed.GetValue(registry),
-                (int)(parsed.GetValue(replicas) ?? 3)),
-            parsed.GetValue(json),
-            parsed.GetValue(child)));
+        verb.SetAction(
+            (parsed, _) =>
+                RunAsync(
+                    new Plan(
+                        (int)(parsed.GetValue(nodes) ?? DefaultNodes),
+                        (int)(parsed.GetValue(basePort) ?? DefaultBasePort),
+                        (int?)parsed.GetValue(registry),
+                        (int)(parsed.GetValue(replicas) ?? 3)
+                    ),
+                    parsed.GetValue(json),
+                    parsed.GetValue(child)
+                )
+        );
         return verb;
     }
 
@@ -49,11 +72,17 @@ internal static class UpCommand
     {
         if (plan.RegistryBits is { } bits && plan.Nodes > 1L << bits)
         {
-            throw new CommandException($"{plan.Nodes} nodes need more than the {1L << bits} places of --registry {bits}.", CommandException.Usage);
+            throw new CommandException(
+                $"{plan.Nodes} nodes need more than the {1L << bits} places of --registry {bits}.",
+                CommandException.Usage
+            );
         }
 
         using var signals = new StopSignals(leavesTerminalToParent: endsWithInput);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(signals.Token, ParentPipe.Watch(endsWithInput));
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(
+            signals.Token,
+            ParentPipe.Watch(endsWithInput)
+        );
         var children = new List<ChildProcess>();
         try
         {
@@ -67,7 +96,8 @@ internal static class UpCommand
             await Task.Delay(Timeout.InfiniteTimeSpan, stop.Token);
             return 0;
         }
-        catch (Exception failure) when (stop.IsCancellationRequested && (failure is OperationCanceledException or ChildFailedException))
+        catch (Exception failure)
+            when (stop.IsCancellationRequested && (failure is OperationCanceledException or ChildFailedException))
         {
             return 0;
         }
@@ -88,7 +118,14 @@ internal static class UpCommand
         using var progress = new ProgressLine();
         if (plan.RegistryBits is { } bits)
         {
-            children.Add(ChildProcess.Start([SystemVerb.Name, "registry", plan.AddressOf(0), bits.ToString(CultureInfo.InvariantCulture)]));
+            children.Add(
+                ChildProcess.Start([
+                    SystemVerb.Name,
+                    "registry",
+                    plan.AddressOf(0),
+                    bits.ToString(CultureInfo.InvariantCulture),
+                ])
+            );
             await children[^1].FirstLine.WaitAsync(stop);
             await CallAsync(plan.AddressOf(0), stop);
         }
@@ -112,7 +149,9 @@ internal static class UpCommand
         }
         catch (RpcException failure)
         {
-            throw new CommandException($"the registry at {registry} was started and does not answer: {failure.Status.Detail}.");
+            throw new CommandException(
+                $"the registry at {registry} was started and does not answer: {failure.Status.Detail}."
+            );
         }
     }
 
@@ -121,11 +160,23 @@ internal static class UpCommand
         var nodes = children.Skip(plan.RegistryBits is null ? 0 : 1).ToList();
         if (json)
         {
-            Console.Out.WriteLine(JsonText.Of(new
-            {
-                registry = plan.RegistryBits is null ? null : plan.AddressOf(0),
-                nodes = nodes.Select((child, i) => new { address = plan.AddressOf(i + 1), page = plan.PageOf(i + 1), processId = child.Id }),
-            }));
+            Console.Out.WriteLine(
+                JsonText.Of(
+                    new
+                    {
+                        registry = plan.RegistryBits is null ? null : plan.AddressOf(0),
+                        nodes = nodes.Select(
+                            (child, i) =>
+                                new
+                                {
+                                    address = plan.AddressOf(i + 1),
+                                    page = plan.PageOf(i + 1),
+                                    processId = child.Id,
+                                }
+                        ),
+                    }
+                )
+            );
             return;
         }
 
@@ -144,7 +195,9 @@ internal static class UpCommand
         Console.Out.WriteLine($"kill -9 {nodes[^1].Id}    # and look at {plan.PageOf(1)}");
     }
 
-    /// <summary>Tells how to start a process again; a node comes onto the ring that is left, by one that lives.</summary>
+    /// <summary>
+    /// Tells how to start a process again; a node comes onto the ring that is left, by one that lives.
+    /// </summary>
     private static async Task TellEndAsync(Plan plan, List<ChildProcess> children, int i, CancellationToken stop)
     {
         var child = children[i];
@@ -167,15 +220,29 @@ internal static class UpCommand
     /// <summary>Which processes with which ports.</summary>
     private sealed record Plan(int Nodes, int BasePort, int? RegistryBits, int Replicas)
     {
-        public string AddressOf(int node) => string.Create(CultureInfo.InvariantCulture, $"{Address}:{BasePort + (PortsPerNode * node)}");
+        public string AddressOf(int node) =>
+            string.Create(CultureInfo.InvariantCulture, $"{Address}:{BasePort + (PortsPerNode * node)}");
 
-        public string PageOf(int node) => string.Create(CultureInfo.InvariantCulture, $"http://{Address}:{PagePortOf(node)}/");
+        public string PageOf(int node) =>
+            string.Create(CultureInfo.InvariantCulture, $"http://{Address}:{PagePortOf(node)}/");
 
         /// <summary>What starts a node; it comes onto the ring by another one, or begins it.</summary>
         public IReadOnlyList<string> WordsOf(int node, int? by)
         {
-            string[] ring = RegistryBits is not null ? [AddressOf(0), AddressOf(node)] : by is { } other ? [AddressOf(node), "--join", AddressOf(other)] : [AddressOf(node)];
-            return [SystemVerb.Name, "node", .. ring, "--web", PagePortOf(node).ToString(CultureInfo.InvariantCulture), "--replicas", Replicas.ToString(CultureInfo.InvariantCulture)];
+            string[] ring =
+                RegistryBits is not null ? [AddressOf(0), AddressOf(node)]
+                : by is { } other ? [AddressOf(node), "--join", AddressOf(other)]
+                : [AddressOf(node)];
+            return
+            [
+                SystemVerb.Name,
+                "node",
+                .. ring,
+                "--web",
+                PagePortOf(node).ToString(CultureInfo.InvariantCulture),
+                "--replicas",
+                Replicas.ToString(CultureInfo.InvariantCulture),
+            ];
         }
 
         private int PagePortOf(int node) => BasePort + (PortsPerNode * node) + 1;

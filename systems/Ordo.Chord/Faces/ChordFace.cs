@@ -8,7 +8,9 @@ using OutcomeKind = Ordo.Chord.Machine.Messages.OutcomeKind;
 
 namespace Ordo.Chord.Faces;
 
-/// <summary><c>ordo.chord.v1.Chord</c>: texts, lookups and the node from inside (see ordo/chord/v1/chord.proto).</summary>
+/// <summary>
+/// <c>ordo.chord.v1.Chord</c>: texts, lookups and the node from inside (see ordo/chord/v1/chord.proto).
+/// </summary>
 internal sealed class ChordFace(Task<NodeHost> ready) : V1.Chord.ChordBase
 {
     /// <summary>A node as it is in this moment; null when this host has none of that id.</summary>
@@ -42,7 +44,7 @@ internal sealed class ChordFace(Task<NodeHost> ready) : V1.Chord.ChordBase
     private static IEnumerable<Finger> Fingers(ChordNode node)
     {
         var fingers = node.Table.Fingers;
-        for (var first = 0; first < fingers.Count;)
+        for (var first = 0; first < fingers.Count; )
         {
             var last = first;
             while (last + 1 < fingers.Count && fingers[last + 1] == fingers[first])
@@ -63,31 +65,64 @@ internal sealed class ChordFace(Task<NodeHost> ready) : V1.Chord.ChordBase
 
     public override async Task<GetReply> Get(GetRequest request, ServerCallContext context)
     {
-        var (_, outcome) = await OutcomeStatus.DoAsync(ready, OperationKind.Get, request.Key, null, context.CancellationToken);
+        var (_, outcome) = await OutcomeStatus.DoAsync(
+            ready,
+            OperationKind.Get,
+            request.Key,
+            null,
+            context.CancellationToken
+        );
         return outcome.Kind == OutcomeKind.Done
             ? new GetReply { Text = outcome.Text ?? "", Owner = RingCodec.ToWire(outcome.Owner!) }
             : throw new RpcException(
-                new Status(StatusCode.NotFound, $"no text under this key; it would be on the node at {outcome.Owner!.Address}"));
+                new Status(
+                    StatusCode.NotFound,
+                    $"no text under this key; it would be on the node at {outcome.Owner!.Address}"
+                )
+            );
     }
 
     public override async Task<PutReply> Put(PutRequest request, ServerCallContext context)
     {
         var kind = request.OnlyIfAbsent ? OperationKind.Save : OperationKind.Put;
-        var (_, outcome) = await OutcomeStatus.DoAsync(ready, kind, request.Key, request.Text, context.CancellationToken);
+        var (_, outcome) = await OutcomeStatus.DoAsync(
+            ready,
+            kind,
+            request.Key,
+            request.Text,
+            context.CancellationToken
+        );
         return new PutReply { Saved = outcome.Kind == OutcomeKind.Done, Owner = RingCodec.ToWire(outcome.Owner!) };
     }
 
     public override async Task<RemoveReply> Remove(RemoveRequest request, ServerCallContext context)
     {
-        var (_, outcome) = await OutcomeStatus.DoAsync(ready, OperationKind.Remove, request.Key, null, context.CancellationToken);
+        var (_, outcome) = await OutcomeStatus.DoAsync(
+            ready,
+            OperationKind.Remove,
+            request.Key,
+            null,
+            context.CancellationToken
+        );
         return new RemoveReply { Removed = outcome.Kind == OutcomeKind.Done, Owner = RingCodec.ToWire(outcome.Owner!) };
     }
 
     public override async Task<LookUpReply> LookUp(LookUpRequest request, ServerCallContext context)
     {
-        var (host, outcome) = await OutcomeStatus.DoAsync(ready, OperationKind.Find, request.Key, null, context.CancellationToken);
+        var (host, outcome) = await OutcomeStatus.DoAsync(
+            ready,
+            OperationKind.Find,
+            request.Key,
+            null,
+            context.CancellationToken
+        );
         var place = host.Options.Space.PlaceOf(request.Key);
-        return new LookUpReply { Place = RingCodec.ToWire(place), Path = { outcome.Path.Select(RingCodec.ToWire) }, Found = outcome.Kind == OutcomeKind.Done };
+        return new LookUpReply
+        {
+            Place = RingCodec.ToWire(place),
+            Path = { outcome.Path.Select(RingCodec.ToWire) },
+            Found = outcome.Kind == OutcomeKind.Done,
+        };
     }
 
     public override async Task<Description> Describe(DescribeRequest request, ServerCallContext context)

@@ -9,14 +9,22 @@ namespace Ordo.Chord.Faces;
 
 /// <summary>The node's half of <c>ChordServices</c> (specs/s08 §3); calls wait until the node has its id.</summary>
 /// <param name="ready">The host, once it is on its ring.</param>
-/// <param name="refresh">Has the table looked at again, in a registry's ring, since the owner of a place has asked for its keys.</param>
-internal sealed class ClassicFace(Task<NodeHost> ready, Func<int, CancellationToken, Task> refresh) : ChordServices.ChordServicesBase
+/// <param name="refresh">
+/// Has the table looked at again, in a registry's ring, since the owner of a place has asked for its keys.
+/// </param>
+internal sealed class ClassicFace(Task<NodeHost> ready, Func<int, CancellationToken, Task> refresh)
+    : ChordServices.ChordServicesBase
 {
-    /// <summary>How much one answer hands over, as other programs take 4 MiB; the rest is saved at its new owner one by one.</summary>
+    /// <summary>
+    /// How much one answer hands over, as other programs take 4 MiB; the rest is saved at its new owner one by one.
+    /// </summary>
     private const int MaxHandedOverBytes = 3 * 1024 * 1024;
 
-    /// <summary>The fingers as a classic table has them: each node once, where it comes first; alone, itself (specs/s08 §4).</summary>
-    public static List<NodeRef> FingersOf(ChordNode node) => [.. node.Table.Fingers.Select(finger => finger ?? node.Self).Distinct()];
+    /// <summary>
+    /// The fingers as a classic table has them: each node once, where it comes first; alone, itself (specs/s08 §4).
+    /// </summary>
+    public static List<NodeRef> FingersOf(ChordNode node) =>
+        [.. node.Table.Fingers.Select(finger => finger ?? node.Self).Distinct()];
 
     public override async Task<save_output> save(save_input request, ServerCallContext context)
     {
@@ -27,20 +35,42 @@ internal sealed class ClassicFace(Task<NodeHost> ready, Func<int, CancellationTo
             return new save_output { State = isNew, Message = IdOf(host, self) };
         }
 
-        var (_, outcome) = await OutcomeStatus.DoAsync(ready, OperationKind.Save, request.Key, request.Text, context.CancellationToken);
+        var (_, outcome) = await OutcomeStatus.DoAsync(
+            ready,
+            OperationKind.Save,
+            request.Key,
+            request.Text,
+            context.CancellationToken
+        );
         return new save_output { State = outcome.Kind == OutcomeKind.Done, Message = IdOf(host, outcome.Owner!) };
     }
 
     public override async Task<remove_output> remove(remove_input request, ServerCallContext context)
     {
-        var (host, outcome) = await OutcomeStatus.DoAsync(ready, OperationKind.Remove, request.Key, null, context.CancellationToken);
+        var (host, outcome) = await OutcomeStatus.DoAsync(
+            ready,
+            OperationKind.Remove,
+            request.Key,
+            null,
+            context.CancellationToken
+        );
         var removed = outcome.Kind == OutcomeKind.Done;
-        return new remove_output { State = removed, Message = removed ? IdOf(host, outcome.Owner!) : ClassicTexts.NothingToRemove };
+        return new remove_output
+        {
+            State = removed,
+            Message = removed ? IdOf(host, outcome.Owner!) : ClassicTexts.NothingToRemove,
+        };
     }
 
     public override async Task<find_output> find(find_input request, ServerCallContext context)
     {
-        var (host, outcome) = await OutcomeStatus.DoAsync(ready, OperationKind.Find, request.Key, null, context.CancellationToken);
+        var (host, outcome) = await OutcomeStatus.DoAsync(
+            ready,
+            OperationKind.Find,
+            request.Key,
+            null,
+            context.CancellationToken
+        );
         var found = outcome.Kind == OutcomeKind.Done;
         var id = host.Options.Space.ToClassic(outcome.Owner!.Id);
         return new find_output
@@ -52,7 +82,9 @@ internal sealed class ClassicFace(Task<NodeHost> ready, Func<int, CancellationTo
         };
     }
 
-    /// <summary>Hands a range to a classic node; what is still this node's by the registry's table stays here as well.</summary>
+    /// <summary>
+    /// Hands a range to a classic node; what is still this node's by the registry's table stays here as well.
+    /// </summary>
     public override async Task<deligate_output> deligate_ids(deligate_input request, ServerCallContext context)
     {
         var host = await ready.WaitAsync(context.CancellationToken);
@@ -88,7 +120,8 @@ internal sealed class ClassicFace(Task<NodeHost> ready, Func<int, CancellationTo
 
                 return output;
             },
-            context.CancellationToken);
+            context.CancellationToken
+        );
     }
 
     public override async Task<gft_output> get_finger_table(gft_input request, ServerCallContext context)
@@ -96,18 +129,27 @@ internal sealed class ClassicFace(Task<NodeHost> ready, Func<int, CancellationTo
         var host = await ready.WaitAsync(context.CancellationToken);
         var space = host.Options.Space;
         return await host.CallAsync(
-            (nodes, _) => new gft_output
-            {
-                Id = space.ToClassic(nodes[0].Self.Id),
-                FingerTable = { FingersOf(nodes[0]).Select(node => new ClassicEntry(space.ToClassic(node.Id), node.Address).ToString()) },
-            },
-            context.CancellationToken);
+            (nodes, _) =>
+                new gft_output
+                {
+                    Id = space.ToClassic(nodes[0].Self.Id),
+                    FingerTable =
+                    {
+                        FingersOf(nodes[0])
+                            .Select(node => new ClassicEntry(space.ToClassic(node.Id), node.Address).ToString()),
+                    },
+                },
+            context.CancellationToken
+        );
     }
 
-    public override Task<connection_type_output> connection_type(connection_type_input request, ServerCallContext context) =>
-        Task.FromResult(new connection_type_output { Type = ClassicTexts.NodeType });
+    public override Task<connection_type_output> connection_type(
+        connection_type_input request,
+        ServerCallContext context
+    ) => Task.FromResult(new connection_type_output { Type = ClassicTexts.NodeType });
 
-    public override Task<register_output> register(register_input request, ServerCallContext context) => throw OfRegistry("register");
+    public override Task<register_output> register(register_input request, ServerCallContext context) =>
+        throw OfRegistry("register");
 
     public override Task<deregister_output> deregister(deregister_input request, ServerCallContext context) =>
         throw OfRegistry("deregister");
@@ -115,7 +157,8 @@ internal sealed class ClassicFace(Task<NodeHost> ready, Func<int, CancellationTo
     public override Task<pft_output> populate_finger_table(pft_input request, ServerCallContext context) =>
         throw OfRegistry("populate_finger_table");
 
-    public override Task<gci_output> get_chord_info(gci_input request, ServerCallContext context) => throw OfRegistry("get_chord_info");
+    public override Task<gci_output> get_chord_info(gci_input request, ServerCallContext context) =>
+        throw OfRegistry("get_chord_info");
 
     private static RpcException OfRegistry(string method) =>
         new(new Status(StatusCode.Unimplemented, $"This is a node: {method} is for the registry."));

@@ -7,13 +7,21 @@ using Ordo.Chord.Node;
 namespace Ordo.Chord.Faces;
 
 /// <summary><c>NodeService</c>: a node for clients of another implementation (specs/s08 §3, optional facade).</summary>
-/// <remarks>Its clients print the second word of what <c>save</c> answers, and all of what the others do, as the id of the node.</remarks>
+/// <remarks>
+/// Its clients print the second word of what <c>save</c> answers, and all of what the others do, as the id of the node.
+/// </remarks>
 internal sealed class NodeFacade(Task<NodeHost> ready) : NodeService.NodeServiceBase
 {
-    public override async Task get_finger_table(Empty request, IServerStreamWriter<NodeInfoItem> responseStream, ServerCallContext context)
+    public override async Task get_finger_table(
+        Empty request,
+        IServerStreamWriter<NodeInfoItem> responseStream,
+        ServerCallContext context
+    )
     {
         var host = await ready.WaitAsync(context.CancellationToken);
-        foreach (var node in await host.CallAsync((nodes, _) => ClassicFace.FingersOf(nodes[0]), context.CancellationToken))
+        foreach (
+            var node in await host.CallAsync((nodes, _) => ClassicFace.FingersOf(nodes[0]), context.CancellationToken)
+        )
         {
             var item = new NodeInfoItem { Id = host.Options.Space.ToClassic(node.Id), Address = node.Address };
             await responseStream.WriteAsync(item, context.CancellationToken);
@@ -32,11 +40,19 @@ internal sealed class NodeFacade(Task<NodeHost> ready) : NodeService.NodeService
     public override async Task<ConnectResponse> connect(Empty request, ServerCallContext context)
     {
         var host = await ready.WaitAsync(context.CancellationToken);
-        var id = await host.CallAsync((nodes, _) => host.Options.Space.ToClassic(nodes[0].Self.Id), context.CancellationToken);
+        var id = await host.CallAsync(
+            (nodes, _) => host.Options.Space.ToClassic(nodes[0].Self.Id),
+            context.CancellationToken
+        );
         return new ConnectResponse { Type = ClassicTexts.FacadeNodeType(id) };
     }
 
-    private async Task<NodeActionResponse> DoAsync(OperationKind kind, string key, string? text, ServerCallContext context)
+    private async Task<NodeActionResponse> DoAsync(
+        OperationKind kind,
+        string key,
+        string? text,
+        ServerCallContext context
+    )
     {
         var (host, outcome) = await OutcomeStatus.DoAsync(ready, kind, key, text, context.CancellationToken);
         var id = host.Options.Space.ToClassic(outcome.Owner!.Id);

@@ -5,22 +5,36 @@ using Ordo.Chord.Node;
 
 namespace Ordo.Chord.Faces;
 
-/// <summary>What an operation's end is to a client of gRPC: an outcome, or a status that says whether it may have been done.</summary>
+/// <summary>
+/// What an operation's end is to a client of gRPC: an outcome, or a status that says whether it may have been done.
+/// </summary>
 internal static class OutcomeStatus
 {
     /// <summary>Does an operation for a client, as soon as there is a host.</summary>
     /// <returns>The host, and an outcome that is done, exists or absent; its owner is known.</returns>
-    /// <exception cref="RpcException">INVALID_ARGUMENT: too long. UNAVAILABLE: not begun. DEADLINE_EXCEEDED: perhaps done.</exception>
+    /// <exception cref="RpcException">
+    /// INVALID_ARGUMENT: too long. UNAVAILABLE: not begun. DEADLINE_EXCEEDED: perhaps done.
+    /// </exception>
     public static async Task<(NodeHost Host, Outcome Outcome)> DoAsync(
-        Task<NodeHost> ready, OperationKind kind, string key, string? text, CancellationToken cancellation)
+        Task<NodeHost> ready,
+        OperationKind kind,
+        string key,
+        string? text,
+        CancellationToken cancellation
+    )
     {
         var host = await ready.WaitAsync(cancellation);
         var outcome = await host.SubmitAsync(kind, key, text, cancellation);
         return outcome.Kind switch
         {
-            OutcomeKind.Unknown => throw Failure(StatusCode.DeadlineExceeded, outcome.Problem ?? "no owner answered in time"),
-            OutcomeKind.Refused when ChordOptions.IsTooLong(key, text) =>
-                throw Failure(StatusCode.InvalidArgument, outcome.Problem ?? "too long"),
+            OutcomeKind.Unknown => throw Failure(
+                StatusCode.DeadlineExceeded,
+                outcome.Problem ?? "no owner answered in time"
+            ),
+            OutcomeKind.Refused when ChordOptions.IsTooLong(key, text) => throw Failure(
+                StatusCode.InvalidArgument,
+                outcome.Problem ?? "too long"
+            ),
             OutcomeKind.Refused => throw Failure(StatusCode.Unavailable, outcome.Problem ?? "not begun: try again"),
             _ => (host, outcome),
         };

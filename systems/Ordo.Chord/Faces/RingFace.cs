@@ -6,13 +6,17 @@ using Ordo.Chord.V1;
 
 namespace Ordo.Chord.Faces;
 
-/// <summary><c>ordo.chord.v1.Ring</c>: what other nodes say; INVALID_ARGUMENT ends a stream that no node could send.</summary>
+/// <summary>
+/// <c>ordo.chord.v1.Ring</c>: what other nodes say; INVALID_ARGUMENT ends a stream that no node could send.
+/// </summary>
 internal sealed class RingFace(Task<NodeHost> ready, CancellationToken stopping) : Ring.RingBase
 {
     /// <summary>The header that says which ring a node is of.</summary>
     public const string RingHeader = "ordo-chord-ring";
 
-    /// <summary>From this size on a stream waits until the loop has the message, so that little waits for the loop.</summary>
+    /// <summary>
+    /// From this size on a stream waits until the loop has the message, so that little waits for the loop.
+    /// </summary>
     private const int LargeMessageBytes = 32 * 1024;
 
     public override async Task<KindReply> Kind(KindRequest request, ServerCallContext context)
@@ -24,8 +28,13 @@ internal sealed class RingFace(Task<NodeHost> ready, CancellationToken stopping)
 
         var host = await ready;
         var here = await host.CallAsync(
-            (nodes, _) => nodes.Where(node => node.Standing == Standing.Member).Select(node => RingCodec.ToWire(node.Self)).ToList(),
-            context.CancellationToken);
+            (nodes, _) =>
+                nodes
+                    .Where(node => node.Standing == Standing.Member)
+                    .Select(node => RingCodec.ToWire(node.Self))
+                    .ToList(),
+            context.CancellationToken
+        );
         return new KindReply { Ring = NodeHost.RingName(host.Options), Here = { here } };
     }
 
@@ -62,18 +71,26 @@ internal sealed class RingFace(Task<NodeHost> ready, CancellationToken stopping)
         return new TalkEnd();
     }
 
-    private static async ValueTask TakeAsync(NodeHost host, string? sender, Envelope envelope, CancellationToken cancellation)
+    private static async ValueTask TakeAsync(
+        NodeHost host,
+        string? sender,
+        Envelope envelope,
+        CancellationToken cancellation
+    )
     {
-        if (RingCodec.ToNode(envelope.From) is not { } from
+        if (
+            RingCodec.ToNode(envelope.From) is not { } from
             || !RingCodec.TryRead(envelope.To, out var to)
-            || RingCodec.Decode(envelope) is not { } message)
+            || RingCodec.Decode(envelope) is not { } message
+        )
         {
             throw new RpcException(new Status(StatusCode.InvalidArgument, "this is no message between nodes"));
         }
 
         if (from.Address != sender || sender == host.Address)
         {
-            var problem = $"a stream is of one address, {sender}, and this message says that it comes from {from.Address}";
+            var problem =
+                $"a stream is of one address, {sender}, and this message says that it comes from {from.Address}";
             throw new RpcException(new Status(StatusCode.InvalidArgument, problem));
         }
 

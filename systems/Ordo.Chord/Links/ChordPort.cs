@@ -6,7 +6,9 @@ namespace Ordo.Chord.Links;
 /// <summary>The ports of a registry or a node: at an address as people type it.</summary>
 internal static class ChordPort
 {
-    /// <summary>The longest message a node takes: a batch of entries, and one more with the largest key and text.</summary>
+    /// <summary>
+    /// The longest message a node takes: a batch of entries, and one more with the largest key and text.
+    /// </summary>
     public const int MaxMessageBytes = 4 * 1024 * 1024;
 
     private const int MaxConnections = 100_000; // A registry of the largest ring has one from each node.

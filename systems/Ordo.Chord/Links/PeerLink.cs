@@ -7,28 +7,41 @@ using Ordo.CommandLine;
 namespace Ordo.Chord.Links;
 
 /// <summary>
-/// The way to one other address: a stream that this node alone writes. What gathers while a batch is under way leaves with the next.
-/// It is made for one stream: when that breaks, whoever is there counts as out of reach, and the next message takes a new link.
+/// The way to one other address: a stream that this node alone writes. What gathers while a batch is under way leaves
+/// with the next. It is made for one stream: when that breaks, whoever is there counts as out of reach, and the next
+/// message takes a new link.
 /// </summary>
 internal sealed class PeerLink : IAsyncDisposable
 {
-    /// <summary>Envelopes that may wait. More do only when the other side stands still, and is better taken for gone.</summary>
+    /// <summary>
+    /// Envelopes that may wait. More do only when the other side stands still, and is better taken for gone.
+    /// </summary>
     private const int MaxWaiting = 16 * 1024;
 
     /// <summary>Bytes of the envelopes that may wait: some of the largest.</summary>
     private const long MaxWaitingBytes = 32 * 1024 * 1024;
 
-    /// <summary>From this size on a batch is full: with the largest envelope as its last the other side still takes it.</summary>
+    /// <summary>
+    /// From this size on a batch is full: with the largest envelope as its last the other side still takes it.
+    /// </summary>
     private const int FullBytes = 64 * 1024;
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long the other side may take to say that it has read everything, when a link is not needed any more.</summary>
+    /// <summary>
+    /// How long the other side may take to say that it has read everything, when a link is not needed any more.
+    /// </summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly Channel<(Envelope Envelope, int Bytes)> _waiting =
-        Channel.CreateBounded<(Envelope, int)>(new BoundedChannelOptions(MaxWaiting) { SingleReader = true, SingleWriter = true, FullMode = BoundedChannelFullMode.Wait });
+    private readonly Channel<(Envelope Envelope, int Bytes)> _waiting = Channel.CreateBounded<(Envelope, int)>(
+        new BoundedChannelOptions(MaxWaiting)
+        {
+            SingleReader = true,
+            SingleWriter = true,
+            FullMode = BoundedChannelFullMode.Wait,
+        }
+    );
 
     private readonly CancellationTokenSource _stop = new();
     private readonly PeerChannel _channel;
@@ -38,7 +51,9 @@ internal sealed class PeerLink : IAsyncDisposable
     private long _waitingBytes;
 
     /// <summary>Opens the way.</summary>
-    /// <param name="lost">Called at most once, by any thread, when the stream ends and was not to: with the reason.</param>
+    /// <param name="lost">
+    /// Called at most once, by any thread, when the stream ends and was not to: with the reason.
+    /// </param>
     public PeerLink(HostAndPort address, string ring, Action<PeerLink, Status> lost)
     {
         Address = address.ToString();
@@ -57,7 +72,8 @@ internal sealed class PeerLink : IAsyncDisposable
     public bool Send(Envelope envelope)
     {
         var bytes = envelope.CalculateSize();
-        return Interlocked.Add(ref _waitingBytes, bytes) <= MaxWaitingBytes && _waiting.Writer.TryWrite((envelope, bytes));
+        return Interlocked.Add(ref _waitingBytes, bytes) <= MaxWaitingBytes
+            && _waiting.Writer.TryWrite((envelope, bytes));
     }
 
     /// <summary>Closes the link once what waits has been sent. Nobody counts as out of reach by that.</summary>

@@ -8,7 +8,9 @@ namespace Ordo.Chord.Links;
 /// <param name="lost">Called by any thread with an address that cannot be reached.</param>
 internal sealed class PeerLinks(string ring, Action<string> lost, Action<string> warn) : IAsyncDisposable
 {
-    /// <summary>How many links are open at once, enough for neighbours and fingers; the one unused for the longest time goes.</summary>
+    /// <summary>
+    /// How many links are open at once, enough for neighbours and fingers; the one unused for the longest time goes.
+    /// </summary>
     private const int MaxLinks = 512;
 
     /// <summary>How many addresses are remembered that were complained about.</summary>

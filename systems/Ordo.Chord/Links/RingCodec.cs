@@ -10,7 +10,9 @@ using Wire = Ordo.Chord.V1;
 
 namespace Ordo.Chord.Links;
 
-/// <summary>The messages between nodes as bytes (ordo/chord/v1/ring.proto), and back; malformed ones give null.</summary>
+/// <summary>
+/// The messages between nodes as bytes (ordo/chord/v1/ring.proto), and back; malformed ones give null.
+/// </summary>
 internal static class RingCodec
 {
     private const int IdBytes = RingId.Bits / 8;
@@ -81,7 +83,8 @@ internal static class RingCodec
 
         id = new RingId(
             BinaryPrimitives.ReadUInt128BigEndian(bytes.Span),
-            BinaryPrimitives.ReadUInt32BigEndian(bytes.Span[16..]));
+            BinaryPrimitives.ReadUInt32BigEndian(bytes.Span[16..])
+        );
         return true;
     }
 
@@ -89,14 +92,19 @@ internal static class RingCodec
 
     /// <summary>A node that came; null when it is none.</summary>
     public static NodeRef? ToNode(Wire.NodeRef? node) =>
-        node is not null && node.Address.Length is > 0 and <= HostAndPort.MaxHostLength + 8 && TryRead(node.Id, out var id) ? new NodeRef(id, node.Address) : null;
+        node is not null
+        && node.Address.Length is > 0 and <= HostAndPort.MaxHostLength + 8
+        && TryRead(node.Id, out var id)
+            ? new NodeRef(id, node.Address)
+            : null;
 
     /// <summary>A thousand years: more than any removal is remembered for.</summary>
     private const long MaxAgeMs = 1000L * 365 * 24 * 3600 * 1000;
 
     private static Wire.Empty Nothing { get; } = new();
 
-    private static UnreachableException Unknown(RingMessage message) => new($"{message.GetType().Name} has no form on the wire.");
+    private static UnreachableException Unknown(RingMessage message) =>
+        new($"{message.GetType().Name} has no form on the wire.");
 
     private static void Encode(Question question, Wire.Envelope wire)
     {
@@ -115,7 +123,12 @@ internal static class RingCodec
                 wire.Notify = new Wire.Notify { RangeStart = ToWire(notify.RangeStart) };
                 break;
             case Leaving leaving:
-                wire.Leaving = new Wire.Leaving { Predecessor = Maybe(leaving.Predecessor), RangeStart = ToWire(leaving.RangeStart), Successors = { leaving.Successors.Select(ToWire) } };
+                wire.Leaving = new Wire.Leaving
+                {
+                    Predecessor = Maybe(leaving.Predecessor),
+                    RangeStart = ToWire(leaving.RangeStart),
+                    Successors = { leaving.Successors.Select(ToWire) },
+                };
                 break;
             case Hold hold:
                 wire.Hold = new Wire.Hold { Entries = { hold.Entries.Select(ToWire) } };
@@ -129,7 +142,12 @@ internal static class RingCodec
                 wire.Fetch = new Wire.Fetch { Names = { fetch.Names.Select(ToWire) } };
                 break;
             case FetchRange fetch:
-                wire.FetchRange = new Wire.FetchRange { From = ToWire(fetch.From), To = ToWire(fetch.To), After = fetch.After is { } after ? ToWire(after) : null };
+                wire.FetchRange = new Wire.FetchRange
+                {
+                    From = ToWire(fetch.From),
+                    To = ToWire(fetch.To),
+                    After = fetch.After is { } after ? ToWire(after) : null,
+                };
                 break;
             case Compare compare:
                 wire.Compare = new Wire.Compare
@@ -159,7 +177,13 @@ internal static class RingCodec
                 wire.Farewell = Nothing;
                 break;
             case Step step:
-                wire.Step = new Wire.Step { Owns = step.Owns, Predecessor = Maybe(step.Predecessor), Owners = { step.Owners.Select(ToWire) }, Closer = { step.Closer.Select(ToWire) } };
+                wire.Step = new Wire.Step
+                {
+                    Owns = step.Owns,
+                    Predecessor = Maybe(step.Predecessor),
+                    Owners = { step.Owners.Select(ToWire) },
+                    Closer = { step.Closer.Select(ToWire) },
+                };
                 break;
             case Neighbours neighbours:
                 wire.Neighbours = new Wire.Neighbours
@@ -173,10 +197,19 @@ internal static class RingCodec
                 wire.Notified = new Wire.Notified { Predecessor = Maybe(notified.Predecessor) };
                 break;
             case Held held:
-                wire.Held = new Wire.Held { Newer = { held.Newer.Select(ToWire) }, RangeStart = ToWire(held.RangeStart), IsFull = held.IsFull };
+                wire.Held = new Wire.Held
+                {
+                    Newer = { held.Newer.Select(ToWire) },
+                    RangeStart = ToWire(held.RangeStart),
+                    IsFull = held.IsFull,
+                };
                 break;
             case Fetched fetched:
-                wire.Fetched = new Wire.Fetched { Entries = { fetched.Entries.Select(ToWire) }, HasMore = fetched.HasMore };
+                wire.Fetched = new Wire.Fetched
+                {
+                    Entries = { fetched.Entries.Select(ToWire) },
+                    HasMore = fetched.HasMore,
+                };
                 break;
             case Compared compared:
                 wire.Compared = new Wire.Compared { Differences = { compared.Differences.Select(ToWire) } };
@@ -213,7 +246,12 @@ internal static class RingCodec
 
     private static Wire.Outcome ToWire(Outcome outcome)
     {
-        var wire = new Wire.Outcome { Kind = (Wire.OutcomeKind)(outcome.Kind + 1), Owner = Maybe(outcome.Owner), Problem = outcome.Problem ?? "" };
+        var wire = new Wire.Outcome
+        {
+            Kind = (Wire.OutcomeKind)(outcome.Kind + 1),
+            Owner = Maybe(outcome.Owner),
+            Problem = outcome.Problem ?? "",
+        };
         if (outcome.Text is not null)
         {
             wire.Text = outcome.Text;
@@ -240,11 +278,18 @@ internal static class RingCodec
         return wire;
     }
 
-    private static Wire.EntryVersion ToWire(EntryVersion version) => new() { Counter = version.Counter, Stamp = version.Stamp };
+    private static Wire.EntryVersion ToWire(EntryVersion version) =>
+        new() { Counter = version.Counter, Stamp = version.Stamp };
 
     private static Wire.Entry ToWire(Entry entry)
     {
-        var wire = new Wire.Entry { Name = ToWire(entry.Name), Version = ToWire(entry.Version), Earlier = { entry.Earlier }, AgeMs = (long)entry.Age.TotalMilliseconds };
+        var wire = new Wire.Entry
+        {
+            Name = ToWire(entry.Name),
+            Version = ToWire(entry.Version),
+            Earlier = { entry.Earlier },
+            AgeMs = (long)entry.Age.TotalMilliseconds,
+        };
         if (entry.Text is not null)
         {
             wire.Text = entry.Text;
@@ -269,50 +314,90 @@ internal static class RingCodec
     {
         public bool Failed { get; private set; }
 
-        public RingMessage? Message(Wire.Envelope wire) => wire.MessageCase switch
-        {
-            Wire.Envelope.MessageOneofCase.Ping => new Ping(wire.Number),
-            Wire.Envelope.MessageOneofCase.Pong => new Pong(wire.Number),
-            Wire.Envelope.MessageOneofCase.NotOnRing => new NotOnRing(wire.Number),
-            Wire.Envelope.MessageOneofCase.AskStep => new AskStep(wire.Number, Id(wire.AskStep.Target)),
-            Wire.Envelope.MessageOneofCase.Step => new Step(wire.Number, wire.Step.Owns, Maybe(wire.Step.Predecessor), Nodes(wire.Step.Owners), Nodes(wire.Step.Closer)),
-            Wire.Envelope.MessageOneofCase.AskNeighbours => new AskNeighbours(wire.Number),
-            Wire.Envelope.MessageOneofCase.Neighbours =>
-                new Neighbours(wire.Number, Maybe(wire.Neighbours.Predecessor), Id(wire.Neighbours.RangeStart), Nodes(wire.Neighbours.Successors)),
-            Wire.Envelope.MessageOneofCase.Notify => new Notify(wire.Number, Id(wire.Notify.RangeStart)),
-            Wire.Envelope.MessageOneofCase.Notified => new Notified(wire.Number, Maybe(wire.Notified.Predecessor)),
-            Wire.Envelope.MessageOneofCase.LookBehind => new LookBehind(),
-            Wire.Envelope.MessageOneofCase.Leaving =>
-                new Leaving(wire.Number, Maybe(wire.Leaving.Predecessor), Id(wire.Leaving.RangeStart), Nodes(wire.Leaving.Successors)),
-            Wire.Envelope.MessageOneofCase.Farewell => new Farewell(wire.Number),
-            Wire.Envelope.MessageOneofCase.Operation => Operation(wire.Number, wire.Operation),
-            Wire.Envelope.MessageOneofCase.Outcome => Outcome(wire.Number, wire.Outcome),
-            _ => OfKeys(wire),
-        };
+        public RingMessage? Message(Wire.Envelope wire) =>
+            wire.MessageCase switch
+            {
+                Wire.Envelope.MessageOneofCase.Ping => new Ping(wire.Number),
+                Wire.Envelope.MessageOneofCase.Pong => new Pong(wire.Number),
+                Wire.Envelope.MessageOneofCase.NotOnRing => new NotOnRing(wire.Number),
+                Wire.Envelope.MessageOneofCase.AskStep => new AskStep(wire.Number, Id(wire.AskStep.Target)),
+                Wire.Envelope.MessageOneofCase.Step => new Step(
+                    wire.Number,
+                    wire.Step.Owns,
+                    Maybe(wire.Step.Predecessor),
+                    Nodes(wire.Step.Owners),
+                    Nodes(wire.Step.Closer)
+                ),
+                Wire.Envelope.MessageOneofCase.AskNeighbours => new AskNeighbours(wire.Number),
+                Wire.Envelope.MessageOneofCase.Neighbours => new Neighbours(
+                    wire.Number,
+                    Maybe(wire.Neighbours.Predecessor),
+                    Id(wire.Neighbours.RangeStart),
+                    Nodes(wire.Neighbours.Successors)
+                ),
+                Wire.Envelope.MessageOneofCase.Notify => new Notify(wire.Number, Id(wire.Notify.RangeStart)),
+                Wire.Envelope.MessageOneofCase.Notified => new Notified(wire.Number, Maybe(wire.Notified.Predecessor)),
+                Wire.Envelope.MessageOneofCase.LookBehind => new LookBehind(),
+                Wire.Envelope.MessageOneofCase.Leaving => new Leaving(
+                    wire.Number,
+                    Maybe(wire.Leaving.Predecessor),
+                    Id(wire.Leaving.RangeStart),
+                    Nodes(wire.Leaving.Successors)
+                ),
+                Wire.Envelope.MessageOneofCase.Farewell => new Farewell(wire.Number),
+                Wire.Envelope.MessageOneofCase.Operation => Operation(wire.Number, wire.Operation),
+                Wire.Envelope.MessageOneofCase.Outcome => Outcome(wire.Number, wire.Outcome),
+                _ => OfKeys(wire),
+            };
 
-        private RingMessage? OfKeys(Wire.Envelope wire) => wire.MessageCase switch
-        {
-            Wire.Envelope.MessageOneofCase.Hold =>
-                new Hold(wire.Number, Entries(wire.Hold.Entries), wire.Hold.HasChargeFrom ? Id(wire.Hold.ChargeFrom) : null),
-            Wire.Envelope.MessageOneofCase.Held => new Held(wire.Number, Entries(wire.Held.Newer), Id(wire.Held.RangeStart), wire.Held.IsFull),
-            Wire.Envelope.MessageOneofCase.Fetch => new Fetch(wire.Number, List(wire.Fetch.Names, Name)),
-            Wire.Envelope.MessageOneofCase.FetchRange =>
-                new FetchRange(wire.Number, Id(wire.FetchRange.From), Id(wire.FetchRange.To), wire.FetchRange.After is { } after ? Name(after) : null),
-            Wire.Envelope.MessageOneofCase.Fetched => new Fetched(wire.Number, Entries(wire.Fetched.Entries), wire.Fetched.HasMore),
-            Wire.Envelope.MessageOneofCase.Compare => new Compare(
-                wire.Number,
-                Id(wire.Compare.From),
-                Id(wire.Compare.To),
-                List(wire.Compare.Parts, part => new Digest(part.Count, part.Sum)),
-                wire.Compare.IsCharge),
-            Wire.Envelope.MessageOneofCase.Compared => new Compared(wire.Number, List(wire.Compared.Differences, Difference)),
-            _ => null,
-        };
+        private RingMessage? OfKeys(Wire.Envelope wire) =>
+            wire.MessageCase switch
+            {
+                Wire.Envelope.MessageOneofCase.Hold => new Hold(
+                    wire.Number,
+                    Entries(wire.Hold.Entries),
+                    wire.Hold.HasChargeFrom ? Id(wire.Hold.ChargeFrom) : null
+                ),
+                Wire.Envelope.MessageOneofCase.Held => new Held(
+                    wire.Number,
+                    Entries(wire.Held.Newer),
+                    Id(wire.Held.RangeStart),
+                    wire.Held.IsFull
+                ),
+                Wire.Envelope.MessageOneofCase.Fetch => new Fetch(wire.Number, List(wire.Fetch.Names, Name)),
+                Wire.Envelope.MessageOneofCase.FetchRange => new FetchRange(
+                    wire.Number,
+                    Id(wire.FetchRange.From),
+                    Id(wire.FetchRange.To),
+                    wire.FetchRange.After is { } after ? Name(after) : null
+                ),
+                Wire.Envelope.MessageOneofCase.Fetched => new Fetched(
+                    wire.Number,
+                    Entries(wire.Fetched.Entries),
+                    wire.Fetched.HasMore
+                ),
+                Wire.Envelope.MessageOneofCase.Compare => new Compare(
+                    wire.Number,
+                    Id(wire.Compare.From),
+                    Id(wire.Compare.To),
+                    List(wire.Compare.Parts, part => new Digest(part.Count, part.Sum)),
+                    wire.Compare.IsCharge
+                ),
+                Wire.Envelope.MessageOneofCase.Compared => new Compared(
+                    wire.Number,
+                    List(wire.Compared.Differences, Difference)
+                ),
+                _ => null,
+            };
 
         private Operation? Operation(ulong number, Wire.Operation wire)
         {
             var saves = wire.Kind is Wire.OperationKind.Save or Wire.OperationKind.Put;
-            if (wire.Kind is < Wire.OperationKind.Locate or > Wire.OperationKind.Remove || saves != wire.HasText || ToNode(wire.Origin) is not { } origin)
+            if (
+                wire.Kind is < Wire.OperationKind.Locate or > Wire.OperationKind.Remove
+                || saves != wire.HasText
+                || ToNode(wire.Origin) is not { } origin
+            )
             {
                 return null;
             }
@@ -327,7 +412,8 @@ internal static class RingCodec
                 wire.Stamp,
                 Nodes(wire.Path),
                 wire.IsAtOwner,
-                wire.IsRepeat);
+                wire.IsRepeat
+            );
         }
 
         private Outcome? Outcome(ulong number, Wire.Outcome wire)
@@ -344,13 +430,28 @@ internal static class RingCodec
                 Maybe(wire.Owner),
                 wire.HasText ? wire.Text : null,
                 Nodes(wire.Path),
-                wire.Problem.Length == 0 ? null : wire.Problem);
+                wire.Problem.Length == 0 ? null : wire.Problem
+            );
         }
 
-        private Difference Difference(Wire.Difference wire) => new(wire.Part, wire.IsTold ? List(wire.Holds, summary => new Summary(Name(summary.Name), Version(summary.Version))) : null);
+        private Difference Difference(Wire.Difference wire) =>
+            new(
+                wire.Part,
+                wire.IsTold
+                    ? List(wire.Holds, summary => new Summary(Name(summary.Name), Version(summary.Version)))
+                    : null
+            );
 
         private List<Entry> Entries(RepeatedField<Wire.Entry> entries) =>
-            List(entries, entry => new Entry(Name(entry.Name), entry.HasText ? entry.Text : null, Version(entry.Version), [.. entry.Earlier.Take(Entry.MaxEarlier)]) { Age = TimeSpan.FromMilliseconds(Math.Clamp(entry.AgeMs, 0, MaxAgeMs)) });
+            List(entries, entry => new Entry(
+                Name(entry.Name),
+                entry.HasText ? entry.Text : null,
+                Version(entry.Version),
+                [.. entry.Earlier.Take(Entry.MaxEarlier)]
+            )
+            {
+                Age = TimeSpan.FromMilliseconds(Math.Clamp(entry.AgeMs, 0, MaxAgeMs)),
+            });
 
         private EntryName Name(Wire.EntryName? name)
         {

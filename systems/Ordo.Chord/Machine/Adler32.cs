@@ -1,6 +1,8 @@
 namespace Ordo.Chord.Machine;
 
-/// <summary>The checksum of zlib (RFC 1950, §8.2), by which the teaching ring gives keys their places (specs/s08 §5).</summary>
+/// <summary>
+/// The checksum of zlib (RFC 1950, §8.2), by which the teaching ring gives keys their places (specs/s08 §5).
+/// </summary>
 internal static class Adler32
 {
     private const uint Modulus = 65521;

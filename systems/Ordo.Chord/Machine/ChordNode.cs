@@ -9,8 +9,8 @@ namespace Ordo.Chord.Machine;
 
 /// <summary>One node of a ring as a machine, without a clock, a thread or a socket.</summary>
 /// <remarks>
-/// Messages, ticks and clients' operations go in; <see cref="Outbox"/> says what is to be sent and which operations ended. Whoever drives
-/// it makes one call at a time and takes the outbox after each.
+/// Messages, ticks and clients' operations go in; <see cref="Outbox"/> says what is to be sent and which operations
+/// ended. Whoever drives it makes one call at a time and takes the outbox after each.
 /// </remarks>
 internal sealed class ChordNode
 {
@@ -81,7 +81,11 @@ internal sealed class ChordNode
     public string? JoinProblem { get; private set; }
 
     /// <summary>When <see cref="Tick"/> has something to do, if nothing else happens.</summary>
-    public Instant NextTick => Instant.Min(Instant.Min(_nextStabilize, _nextFinger), Instant.Min(Instant.Min(_nextSync, _joinAgain), Instant.Min(_questions.NextDue, _desk.NextDue)));
+    public Instant NextTick =>
+        Instant.Min(
+            Instant.Min(_nextStabilize, _nextFinger),
+            Instant.Min(Instant.Min(_nextSync, _joinAgain), Instant.Min(_questions.NextDue, _desk.NextDue))
+        );
 
     public void Create(Instant now)
     {
@@ -91,10 +95,17 @@ internal sealed class ChordNode
         Settle();
     }
 
-    /// <summary>Stands at once where a whole ring has this node, its keys still to come: for rings that are built and not grown.</summary>
+    /// <summary>
+    /// Stands at once where a whole ring has this node, its keys still to come: for rings that are built and not grown.
+    /// </summary>
     /// <param name="predecessor">The node before this one; null when it is alone.</param>
     /// <param name="successors">The nodes behind it, in order.</param>
-    public void Place(Instant now, NodeRef? predecessor, IReadOnlyList<NodeRef> successors, IReadOnlyList<NodeRef> fingers)
+    public void Place(
+        Instant now,
+        NodeRef? predecessor,
+        IReadOnlyList<NodeRef> successors,
+        IReadOnlyList<NodeRef> fingers
+    )
     {
         _node.Now = now;
         _membership.Place(predecessor, successors, fingers);
@@ -118,7 +129,13 @@ internal sealed class ChordNode
     /// <param name="all">All other nodes, in any order.</param>
     /// <param name="classic">Which addresses speak the classic protocol only.</param>
     /// <param name="silent">Others that the table has and that have never answered.</param>
-    public void Install(Instant now, NodeRef? predecessor, IReadOnlyList<NodeRef> all, IReadOnlySet<string> classic, IReadOnlyCollection<NodeRef> silent)
+    public void Install(
+        Instant now,
+        NodeRef? predecessor,
+        IReadOnlyList<NodeRef> all,
+        IReadOnlySet<string> classic,
+        IReadOnlyCollection<NodeRef> silent
+    )
     {
         _node.Now = now;
         _membership.Classic.Clear();
@@ -156,7 +173,9 @@ internal sealed class ChordNode
     /// <summary>Gives entries to a classic node for good.</summary>
     public void Drop(Entry entry) => _store.Drop(entry);
 
-    /// <summary>Begins an operation for a client; its outcome appears in the outbox with the number that is returned.</summary>
+    /// <summary>
+    /// Begins an operation for a client; its outcome appears in the outbox with the number that is returned.
+    /// </summary>
     public ulong Submit(Instant now, OperationKind kind, string key, string? text = null)
     {
         _node.Now = now;
@@ -173,7 +192,9 @@ internal sealed class ChordNode
         Settle();
     }
 
-    /// <summary>Begins to leave the ring, keys first; <see cref="Standing"/> is <see cref="Standing.Gone"/> at the end.</summary>
+    /// <summary>
+    /// Begins to leave the ring, keys first; <see cref="Standing"/> is <see cref="Standing.Gone"/> at the end.
+    /// </summary>
     public void Leave(Instant now)
     {
         _node.Now = now;
@@ -264,7 +285,9 @@ internal sealed class ChordNode
         Settle();
     }
 
-    /// <summary>Notices that this node stood still: operations that waited were sent again meanwhile, and are answered.</summary>
+    /// <summary>
+    /// Notices that this node stood still: operations that waited were sent again meanwhile, and are answered.
+    /// </summary>
     private void Wake(Instant now)
     {
         _node.Now = now;
@@ -311,7 +334,9 @@ internal sealed class ChordNode
         }
     }
 
-    /// <summary>The first step of a lookup that begins here: all that this node knows, since nearly all of it may be dead.</summary>
+    /// <summary>
+    /// The first step of a lookup that begins here: all that this node knows, since nearly all of it may be dead.
+    /// </summary>
     private Step OwnStepTo(RingId place) => StepTo(place, int.MaxValue);
 
     /// <summary>What this node knows of the way to a place.</summary>
@@ -375,10 +400,16 @@ internal sealed class ChordNode
         _departure.GoOn(_owned.IsWriting);
     }
 
-    /// <summary>A node that heard of nobody for that long cannot know which of its keys were removed meanwhile.</summary>
+    /// <summary>
+    /// A node that heard of nobody for that long cannot know which of its keys were removed meanwhile.
+    /// </summary>
     private void ForgetIfTooLongAway()
     {
-        if (_range.LeaseUntil != Instant.Forever && _range.LeaseUntil > Instant.Never && _range.LeaseUntil + Options.MaxUnheard < _node.Now)
+        if (
+            _range.LeaseUntil != Instant.Forever
+            && _range.LeaseUntil > Instant.Never
+            && _range.LeaseUntil + Options.MaxUnheard < _node.Now
+        )
         {
             _store.Clear();
         }

@@ -2,7 +2,9 @@ using System.Text;
 
 namespace Ordo.Chord.Machine;
 
-/// <summary>How a ring is kept. All nodes of a ring share the space and the number of copies; the times may differ.</summary>
+/// <summary>
+/// How a ring is kept. All nodes of a ring share the space and the number of copies; the times may differ.
+/// </summary>
 internal sealed record ChordOptions(RingSpace Space)
 {
     /// <summary>The largest text under a key, in bytes of UTF-8. With its key it fits into one message.</summary>
@@ -13,7 +15,8 @@ internal sealed record ChordOptions(RingSpace Space)
 
     /// <summary>Whether a key or a text is longer than any node takes.</summary>
     public static bool IsTooLong(string key, string? text) =>
-        Encoding.UTF8.GetByteCount(key) > MaxKeyBytes || (text is not null && Encoding.UTF8.GetByteCount(text) > MaxTextBytes);
+        Encoding.UTF8.GetByteCount(key) > MaxKeyBytes
+        || (text is not null && Encoding.UTF8.GetByteCount(text) > MaxTextBytes);
 
     /// <summary>How many nodes hold each key: its owner and those that follow it. 1 or more.</summary>
     public int Replicas { get; init; } = 3;
@@ -30,7 +33,9 @@ internal sealed record ChordOptions(RingSpace Space)
     /// <summary>How often an owner compares its keys with the copies that others hold.</summary>
     public TimeSpan SyncInterval { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long an answer may take before the question is sent again, and after the last time its node counts as gone.</summary>
+    /// <summary>
+    /// How long an answer may take before the question is sent again, and after the last time its node counts as gone.
+    /// </summary>
     public TimeSpan AnswerTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How often a question is sent: 1 or more.</summary>
@@ -47,15 +52,21 @@ internal sealed record ChordOptions(RingSpace Space)
     /// <summary>How long it is remembered that a key was removed.</summary>
     public TimeSpan TombstoneRetention { get; init; } = TimeSpan.FromHours(24);
 
-    /// <summary>How long what a node holds may go without a comparison before it is forgotten: some of it may have been removed.</summary>
+    /// <summary>
+    /// How long what a node holds may go without a comparison before it is forgotten: some of it may have been removed.
+    /// </summary>
     public TimeSpan MaxUnheard => TombstoneRetention / 2;
 
     /// <summary>How much a node holds, in bytes of keys and texts; more is refused.</summary>
     public long MaxStoreBytes { get; init; } = 1L << 30;
 
-    /// <summary>Whether the table comes from a registry (specs/s08) and is not found out by asking neighbours.</summary>
+    /// <summary>
+    /// Whether the table comes from a registry (specs/s08) and is not found out by asking neighbours.
+    /// </summary>
     public bool TableIsGiven { get; init; }
 
-    /// <summary>How many nodes an operation may pass before it counts as lost: a whole ring takes at most m (specs/s08 §5).</summary>
+    /// <summary>
+    /// How many nodes an operation may pass before it counts as lost: a whole ring takes at most m (specs/s08 §5).
+    /// </summary>
     public int MaxHops => (2 * Space.Bits) + 32;
 }

@@ -33,7 +33,9 @@ internal sealed class Questions(NodeContext node)
     public void AskAnyone(string address, Func<ulong, Question> question, Action<NodeRef, Reply?> then) =>
         Begin(new Asked(NodeRef.At(address), question(++_last), isAnyone: true, then));
 
-    /// <summary>Ends the question of a reply; one from another node at the same address means that the one asked is gone.</summary>
+    /// <summary>
+    /// Ends the question of a reply; one from another node at the same address means that the one asked is gone.
+    /// </summary>
     public void Answer(NodeRef from, Reply reply)
     {
         if (!_open.Remove(reply.Number, out var asked))

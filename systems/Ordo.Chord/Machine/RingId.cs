@@ -5,8 +5,8 @@ namespace Ordo.Chord.Machine;
 
 /// <summary>A place on the ring: 160 bits, compared and added modulo 2¹⁶⁰.</summary>
 /// <remarks>
-/// A ring of fewer bits uses the topmost ones and leaves the others zero, so that the arithmetic is the same for every ring
-/// (<see cref="RingSpace"/> knows how many there are).
+/// A ring of fewer bits uses the topmost ones and leaves the others zero, so that the arithmetic is the same for every
+/// ring (<see cref="RingSpace"/> knows how many there are).
 /// </remarks>
 /// <param name="High">The upper 128 bits.</param>
 /// <param name="Low">The lower 32 bits.</param>
@@ -39,7 +39,10 @@ internal readonly record struct RingId(UInt128 High, uint Low) : IComparable<Rin
 
     /// <summary>The way from the right place clockwise to the left one, modulo 2¹⁶⁰.</summary>
     public static RingId operator -(RingId left, RingId right) =>
-        new(unchecked(left.High - right.High - (left.Low < right.Low ? UInt128.One : UInt128.Zero)), unchecked(left.Low - right.Low));
+        new(
+            unchecked(left.High - right.High - (left.Low < right.Low ? UInt128.One : UInt128.Zero)),
+            unchecked(left.Low - right.Low)
+        );
 
     /// <summary>The number divided by 2 to the power of <paramref name="bits"/>, 0 to 31.</summary>
     public static RingId operator >>(RingId id, int bits) =>
@@ -53,10 +56,14 @@ internal readonly record struct RingId(UInt128 High, uint Low) : IComparable<Rin
         return exponent < 32 ? new RingId(0, 1u << exponent) : new RingId(UInt128.One << (exponent - 32), 0);
     }
 
-    /// <summary>Whether this place lies clockwise after one place and up to another; the same place twice means the whole ring.</summary>
+    /// <summary>
+    /// Whether this place lies clockwise after one place and up to another; the same place twice means the whole ring.
+    /// </summary>
     public bool IsIn(RingId from, RingId to) => from == to || (this != from && this - from <= to - from);
 
-    /// <summary>Whether this place lies between two others, both excluded; the same place twice means all the ring but it.</summary>
+    /// <summary>
+    /// Whether this place lies between two others, both excluded; the same place twice means all the ring but it.
+    /// </summary>
     public bool IsBetween(RingId from, RingId to) => this != from && this != to && IsIn(from, to);
 
     /// <summary>How far around the ring the place is, from 0 to 1.</summary>
@@ -78,9 +85,21 @@ internal readonly record struct RingId(UInt128 High, uint Low) : IComparable<Rin
     public static bool TryParse(string text, out RingId id)
     {
         id = default;
-        if (text.Length != Bits / 4
-            || !UInt128.TryParse(text.AsSpan(0, 32), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var high)
-            || !uint.TryParse(text.AsSpan(32), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var low))
+        if (
+            text.Length != Bits / 4
+            || !UInt128.TryParse(
+                text.AsSpan(0, 32),
+                NumberStyles.AllowHexSpecifier,
+                CultureInfo.InvariantCulture,
+                out var high
+            )
+            || !uint.TryParse(
+                text.AsSpan(32),
+                NumberStyles.AllowHexSpecifier,
+                CultureInfo.InvariantCulture,
+                out var low
+            )
+        )
         {
             return false;
         }

@@ -13,7 +13,8 @@ internal abstract record Input;
 internal sealed record Received(NodeRef From, RingId To, RingMessage Message, TaskCompletionSource? Taken) : Input;
 
 /// <summary>An operation of a client.</summary>
-internal sealed record Submitted(OperationKind Kind, string Key, string? Text, TaskCompletionSource<Outcome> Done) : Input;
+internal sealed record Submitted(OperationKind Kind, string Key, string? Text, TaskCompletionSource<Outcome> Done)
+    : Input;
 
 /// <summary>An address cannot be reached.</summary>
 internal sealed record Lost(string Address) : Input;

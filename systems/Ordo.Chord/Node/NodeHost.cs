@@ -14,11 +14,14 @@ namespace Ordo.Chord.Node;
 
 /// <summary>Drives the nodes of one address by one loop, which alone calls the machines.</summary>
 /// <remarks>
-/// Messages, clients' operations and the time come in through one bounded channel; effects go to the links and to those who wait.
+/// Messages, clients' operations and the time come in through one bounded channel; effects go to the links and to those
+/// who wait.
 /// </remarks>
 internal sealed class NodeHost : IAsyncDisposable
 {
-    /// <summary>How many inputs may wait for the loop, some hundredths of a second's work; beyond it calls and streams wait.</summary>
+    /// <summary>
+    /// How many inputs may wait for the loop, some hundredths of a second's work; beyond it calls and streams wait.
+    /// </summary>
     private const int MaxInputs = 4096;
 
     /// <summary>How many inputs are taken before their effects leave.</summary>
@@ -27,7 +30,9 @@ internal sealed class NodeHost : IAsyncDisposable
     /// <summary>How long a join may fail before a word is said about it.</summary>
     private static readonly TimeSpan PatienceWithJoins = TimeSpan.FromSeconds(2);
 
-    private readonly Channel<Input> _inputs = Channel.CreateBounded<Input>(new BoundedChannelOptions(MaxInputs) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait });
+    private readonly Channel<Input> _inputs = Channel.CreateBounded<Input>(
+        new BoundedChannelOptions(MaxInputs) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait }
+    );
     private readonly Dictionary<(RingId Node, ulong Number), Submitted> _waiting = [];
     private readonly Queue<Machine.Envelope> _here = new();
     private readonly List<ChordNode> _nodes = [];
@@ -50,7 +55,13 @@ internal sealed class NodeHost : IAsyncDisposable
     /// <summary>A host without nodes; <see cref="Start"/> gives it some.</summary>
     /// <param name="print">Gets the lines of specs/s08 §6 for standard output; it must not wait.</param>
     /// <param name="warn">Gets what goes wrong with other nodes, a line each.</param>
-    public NodeHost(ChordOptions options, HostAndPort address, TimeProvider clock, Action<string> print, Action<string> warn)
+    public NodeHost(
+        ChordOptions options,
+        HostAndPort address,
+        TimeProvider clock,
+        Action<string> print,
+        Action<string> warn
+    )
     {
         Options = options;
         Address = address.ToString();
@@ -84,7 +95,8 @@ internal sealed class NodeHost : IAsyncDisposable
     public int OpenLinks => _links.Count;
 
     /// <summary>What a node says of its ring: only those of the same kind speak to each other.</summary>
-    public static string RingName(ChordOptions options) => $"{options.Space.Bits}/{(options.Space.Hash == KeyHash.Sha1 ? "sha1" : "adler32")}/{options.Replicas}";
+    public static string RingName(ChordOptions options) =>
+        $"{options.Space.Bits}/{(options.Space.Hash == KeyHash.Sha1 ? "sha1" : "adler32")}/{options.Replicas}";
 
     public void Start(IEnumerable<ChordNode> nodes)
     {
@@ -103,64 +115,104 @@ internal sealed class NodeHost : IAsyncDisposable
 
     /// <summary>Something that needs the machines, done by the loop.</summary>
     /// <exception cref="RpcException">UNAVAILABLE: the host has ended, and nothing was done.</exception>
-    public async Task<T> CallAsync<T>(Func<IReadOnlyList<ChordNode>, Instant, T> call, CancellationToken cancellation = default)
+    public async Task<T> CallAsync<T>(
+        Func<IReadOnlyList<ChordNode>, Instant, T> call,
+        CancellationToken cancellation = default
+    )
     {
         var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await EnqueueAsync(new Called(now => done.SetResult(call(_nodes, now)), () => done.SetException(HasEnded())), cancellation);
+        await EnqueueAsync(
+            new Called(now => done.SetResult(call(_nodes, now)), () => done.SetException(HasEnded())),
+            cancellation
+        );
         return await done.Task.WaitAsync(cancellation);
     }
 
-    /// <summary>Gives the one node of this host the place of its new id from a registry; what it held goes to its owners.</summary>
-    public Task MoveAsync(NodeRef place) => CallAsync((_, now) =>
-    {
-        var before = _nodes[0];
-        Dispatch(before);
-        EndWaiting();
-        var node = new ChordNode(Options, place, new SeededRandom((ulong)place.Id.High ^ (ulong)now.Microseconds));
-        node.Take(now, [.. before.Store.All()]);
-        _nodes[0] = node;
-        return true;
-    });
+    /// <summary>
+    /// Gives the one node of this host the place of its new id from a registry; what it held goes to its owners.
+    /// </summary>
+    public Task MoveAsync(NodeRef place) =>
+        CallAsync(
+            (_, now) =>
+            {
+                var before = _nodes[0];
+                Dispatch(before);
+                EndWaiting();
+                var node = new ChordNode(
+                    Options,
+                    place,
+                    new SeededRandom((ulong)place.Id.High ^ (ulong)now.Microseconds)
+                );
+                node.Take(now, [.. before.Store.All()]);
+                _nodes[0] = node;
+                return true;
+            }
+        );
 
     /// <summary>Gives the one node of this host the table of its registry.</summary>
-    public Task InstallAsync(GivenTable table, IReadOnlySet<string> classic, IReadOnlyCollection<NodeRef> silent, CancellationToken cancellation) => CallAsync(
-        (nodes, now) =>
-        {
-            _departed.Follow(now, _classic.Table, _classic.Addresses, table);
-            _classic.Follow(table, classic);
-            nodes[0].Install(now, table.Predecessor, table.Others, classic, silent);
-            return true;
-        },
-        cancellation);
+    public Task InstallAsync(
+        GivenTable table,
+        IReadOnlySet<string> classic,
+        IReadOnlyCollection<NodeRef> silent,
+        CancellationToken cancellation
+    ) =>
+        CallAsync(
+            (nodes, now) =>
+            {
+                _departed.Follow(now, _classic.Table, _classic.Addresses, table);
+                _classic.Follow(table, classic);
+                nodes[0].Install(now, table.Predecessor, table.Others, classic, silent);
+                return true;
+            },
+            cancellation
+        );
 
     /// <summary>
-    /// Takes what a classic node that has left saves here on its way out: it names the place instead of the key (specs/s08 §6).
+    /// Takes what a classic node that has left saves here on its way out: it names the place instead of the key
+    /// (specs/s08 §6).
     /// </summary>
-    /// <returns>Whether the place had no text; null when no such node has left, and the key is an ordinary one.</returns>
+    /// <returns>
+    /// Whether the place had no text; null when no such node has left, and the key is an ordinary one.
+    /// </returns>
     public async Task<bool?> TakeFromDepartedAsync(string key, string text, CancellationToken cancellation)
     {
-        var isNumber = int.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number < 1L << Math.Min(Options.Space.Bits, RingSpace.MaxClassicBits);
+        var isNumber =
+            int.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            && number < 1L << Math.Min(Options.Space.Bits, RingSpace.MaxClassicBits);
         return isNumber && Options.TableIsGiven
-            ? await CallAsync((nodes, now) => TakeFromDeparted(nodes[0], now, new EntryName(Options.Space.FromNumber(number), null), text), cancellation)
+            ? await CallAsync(
+                (nodes, now) =>
+                    TakeFromDeparted(nodes[0], now, new EntryName(Options.Space.FromNumber(number), null), text),
+                cancellation
+            )
             : null;
     }
 
     /// <summary>Begins to leave the ring; <see cref="Gone"/> says when it is done.</summary>
-    public Task LeaveAsync() => CallAsync((nodes, now) =>
-    {
-        foreach (var node in nodes)
-        {
-            node.Leave(now);
-        }
+    public Task LeaveAsync() =>
+        CallAsync(
+            (nodes, now) =>
+            {
+                foreach (var node in nodes)
+                {
+                    node.Leave(now);
+                }
 
-        return true;
-    });
+                return true;
+            }
+        );
 
     /// <summary>Takes a message of another node; waits while the loop has too much to do.</summary>
     /// <param name="to">The node of this host that it is for.</param>
     /// <param name="isLarge">Whether to wait until the loop has it, so that large ones do not pile up.</param>
     /// <exception cref="RpcException">UNAVAILABLE: the host has ended.</exception>
-    public async ValueTask ReceiveAsync(NodeRef from, RingId to, RingMessage message, bool isLarge, CancellationToken cancellation)
+    public async ValueTask ReceiveAsync(
+        NodeRef from,
+        RingId to,
+        RingMessage message,
+        bool isLarge,
+        CancellationToken cancellation
+    )
     {
         var taken = isLarge ? new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously) : null;
         await EnqueueAsync(new Received(from, to, message, taken), cancellation);
@@ -179,7 +231,8 @@ internal sealed class NodeHost : IAsyncDisposable
         _classic.Dispose();
     }
 
-    private static RpcException HasEnded() => new(new Status(StatusCode.Unavailable, "this node is ending: ask another one"));
+    private static RpcException HasEnded() =>
+        new(new Status(StatusCode.Unavailable, "this node is ending: ask another one"));
 
     private async ValueTask EnqueueAsync(Input input, CancellationToken cancellation)
     {
@@ -219,13 +272,13 @@ internal sealed class NodeHost : IAsyncDisposable
             do
             {
                 Turn();
-            }
-            while (await _inputs.Reader.WaitToReadAsync());
+            } while (await _inputs.Reader.WaitToReadAsync());
             _ended.SetResult();
         }
         catch (Exception broken)
         {
-            // An invariant of the machine does not hold: nothing it says from now on may be believed, and the process is to end with this.
+            // An invariant of the machine does not hold: nothing it says from now on may be believed, and the process
+            // is to end with this.
             _ended.SetException(broken);
         }
         finally
@@ -282,7 +335,16 @@ internal sealed class NodeHost : IAsyncDisposable
         foreach (var ((_, number), submitted) in _waiting)
         {
             var isWrite = submitted.Kind.IsWrite();
-            submitted.Done.TrySetResult(new Outcome(number, OutcomeKind.Unknown, null, null, [], $"the node has ended meanwhile: {(isWrite ? "look whether it was done" : "ask another one")}"));
+            submitted.Done.TrySetResult(
+                new Outcome(
+                    number,
+                    OutcomeKind.Unknown,
+                    null,
+                    null,
+                    [],
+                    $"the node has ended meanwhile: {(isWrite ? "look whether it was done" : "ask another one")}"
+                )
+            );
         }
 
         _waiting.Clear();
@@ -312,7 +374,9 @@ internal sealed class NodeHost : IAsyncDisposable
         Tell();
     }
 
-    /// <summary>A ring in motion sends a node away once or twice, which is nobody's concern; what lasts is told, once.</summary>
+    /// <summary>
+    /// A ring in motion sends a node away once or twice, which is nobody's concern; what lasts is told, once.
+    /// </summary>
     private void TellProblem(string problem)
     {
         _joinsSince ??= Now();
@@ -419,7 +483,10 @@ internal sealed class NodeHost : IAsyncDisposable
         }
     }
 
-    /// <summary>The node that a message is for; place zero, if no node's own, is any on the ring, for who knows only the address.</summary>
+    /// <summary>
+    /// The node that a message is for; place zero, if no node's own, is any on the ring, for who knows only the
+    /// address.
+    /// </summary>
     private ChordNode? ReceiverOf(RingId to, RingMessage message)
     {
         var exact = _nodes.Find(node => node.Self.Id == to);
@@ -427,7 +494,9 @@ internal sealed class NodeHost : IAsyncDisposable
         return meansAny ? _nodes.Find(node => node.Standing == Standing.Member) ?? exact : exact;
     }
 
-    /// <summary>Takes the effects of all nodes, until there are none: nodes of one host speak to each other here.</summary>
+    /// <summary>
+    /// Takes the effects of all nodes, until there are none: nodes of one host speak to each other here.
+    /// </summary>
     private void Dispatch(Instant now)
     {
         do
@@ -441,8 +510,7 @@ internal sealed class NodeHost : IAsyncDisposable
             {
                 Dispatch(node);
             }
-        }
-        while (_here.Count > 0);
+        } while (_here.Count > 0);
     }
 
     private void Dispatch(ChordNode node)
@@ -491,7 +559,8 @@ internal sealed class NodeHost : IAsyncDisposable
         {
             // The system's timers may fire a moment early: it is set again then.
             (_timerDue, _timerFired) = (due, false);
-            var delay = TimeSpan.FromMicroseconds(Math.Max(0, (due - now).TotalMicroseconds)) + TimeSpan.FromMilliseconds(1);
+            var delay =
+                TimeSpan.FromMicroseconds(Math.Max(0, (due - now).TotalMicroseconds)) + TimeSpan.FromMilliseconds(1);
             _timer.Change(due == Instant.Forever ? Timeout.InfiniteTimeSpan : delay, Timeout.InfiniteTimeSpan);
         }
     }

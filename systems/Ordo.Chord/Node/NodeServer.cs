@@ -13,7 +13,9 @@ using Ordo.Machine;
 
 namespace Ordo.Chord.Node;
 
-/// <summary>A node with its port: the shell of <see cref="ChordNode"/>, in a registry's ring or in one without.</summary>
+/// <summary>
+/// A node with its port: the shell of <see cref="ChordNode"/>, in a registry's ring or in one without.
+/// </summary>
 internal sealed class NodeServer : IAsyncDisposable
 {
     /// <summary>How long an orderly leave may take: the keys of a range have to go over the wire.</summary>
@@ -57,17 +59,25 @@ internal sealed class NodeServer : IAsyncDisposable
     /// <exception cref="PortException">The port cannot be listened on.</exception>
     /// <exception cref="CommandException">The node to join can never be joined.</exception>
     /// <exception cref="RpcException">The registry does not answer or has no place.</exception>
-    public static async Task<NodeServer> StartAsync(NodeServerOptions options, TextWriter output, Action<string> warn, CancellationToken cancellation)
+    public static async Task<NodeServer> StartAsync(
+        NodeServerOptions options,
+        TextWriter output,
+        Action<string> warn,
+        CancellationToken cancellation
+    )
     {
         if (options.Join == options.Address || options.Registry == options.Address)
         {
-            throw new CommandException($"{options.Address} is the node's own address, and it would come onto a ring through itself: name another node or a registry.");
+            throw new CommandException(
+                $"{options.Address} is the node's own address, and it would come onto a ring through itself: name another node or a registry."
+            );
         }
 
         var server = new NodeServer(options, output, warn);
         try
         {
-            // In reach before the ring leads anybody here, and with all ports before it takes over anything; calls wait for its place.
+            // In reach before the ring leads anybody here, and with all ports before it takes over anything; calls wait
+            // for its place.
             await server._port.StartAsync(cancellation);
             await server.OpenPageAsync(cancellation);
             await server.EnterAsync(cancellation);
@@ -80,7 +90,9 @@ internal sealed class NodeServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Leaves the ring: the keys go to the successor first, then the neighbours and the registry are told.</summary>
+    /// <summary>
+    /// Leaves the ring: the keys go to the successor first, then the neighbours and the registry are told.
+    /// </summary>
     public async Task LeaveAsync()
     {
         await _stop.CancelAsync();
@@ -117,7 +129,8 @@ internal sealed class NodeServer : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private static RpcException IsEnding() => new(new Status(StatusCode.Unavailable, "this node is ending: ask another one"));
+    private static RpcException IsEnding() =>
+        new(new Status(StatusCode.Unavailable, "this node is ending: ask another one"));
 
     private async Task OpenPageAsync(CancellationToken cancellation)
     {
@@ -151,8 +164,16 @@ internal sealed class NodeServer : IAsyncDisposable
     private async Task EnterRingAsync(CancellationToken cancellation)
     {
         var chord = _options.ToChord(new RingSpace(_options.Bits, KeyHash.Sha1));
-        var through = _options.Join is { } other ? await RingDoor.FindAsync(other, NodeHost.RingName(chord), _warn, cancellation) : null;
-        var places = await FreePlaces.FindAsync(chord.Space, _options.Address, _options.VirtualNodes, _options.Join, cancellation);
+        var through = _options.Join is { } other
+            ? await RingDoor.FindAsync(other, NodeHost.RingName(chord), _warn, cancellation)
+            : null;
+        var places = await FreePlaces.FindAsync(
+            chord.Space,
+            _options.Address,
+            _options.VirtualNodes,
+            _options.Join,
+            cancellation
+        );
         var nodes = places.ConvertAll(place => NewNode(chord, place));
         var host = StartHost(chord, nodes);
         _started.SetResult(host);
@@ -166,7 +187,8 @@ internal sealed class NodeServer : IAsyncDisposable
 
                 return true;
             },
-            cancellation);
+            cancellation
+        );
         await JoinedAsync(host, cancellation);
     }
 
@@ -179,8 +201,8 @@ internal sealed class NodeServer : IAsyncDisposable
             var host = StartHost(chord, [NewNode(chord, chord.Space.FromNumber(registry.Id))]);
             await registry.RefreshAsync(host, null, cancellation);
 
-            // Others see it in the table already. What they say waits until it has its place: a node that says it has none is not
-            // asked again for a while.
+            // Others see it in the table already. What they say waits until it has its place: a node that says it has
+            // none is not asked again for a while.
             _started.SetResult(host);
             _following = registry.FollowAsync(host, _stop.Token);
             await JoinedAsync(host, cancellation);
@@ -195,7 +217,8 @@ internal sealed class NodeServer : IAsyncDisposable
     }
 
     /// <summary>Waits until all nodes are on the ring, or the loop is broken.</summary>
-    private static async Task JoinedAsync(NodeHost host, CancellationToken cancellation) => await await Task.WhenAny(host.Joined, host.Ended).WaitAsync(cancellation);
+    private static async Task JoinedAsync(NodeHost host, CancellationToken cancellation) =>
+        await await Task.WhenAny(host.Joined, host.Ended).WaitAsync(cancellation);
 
     private static void Enter(ChordNode node, Instant now, NodeRef? through)
     {
@@ -217,9 +240,14 @@ internal sealed class NodeServer : IAsyncDisposable
     }
 
     private ChordNode NewNode(ChordOptions chord, RingId id) =>
-        new(chord, new NodeRef(id, _options.Address.ToString()), new SeededRandom(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)))));
+        new(
+            chord,
+            new NodeRef(id, _options.Address.ToString()),
+            new SeededRandom(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))))
+        );
 
-    private Task RefreshAsync(int asked, CancellationToken cancellation) => _registry?.RefreshAsync(Host, asked, cancellation) ?? Task.CompletedTask;
+    private Task RefreshAsync(int asked, CancellationToken cancellation) =>
+        _registry?.RefreshAsync(Host, asked, cancellation) ?? Task.CompletedTask;
 
     private static string LineOf(ChordNode node)
     {

@@ -26,5 +26,6 @@ internal sealed record NodeServerOptions(HostAndPort Address)
 
     public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
 
-    public ChordOptions ToChord(RingSpace space) => new(space) { Replicas = Replicas, TableIsGiven = Registry is not null };
+    public ChordOptions ToChord(RingSpace space) =>
+        new(space) { Replicas = Replicas, TableIsGiven = Registry is not null };
 }

@@ -6,8 +6,15 @@ using Ordo.Machine;
 
 namespace Ordo.Chord.Registry;
 
-/// <summary>Asks the nodes of the table who they are and takes out the dead, as <see cref="FailureDetector"/> decides.</summary>
-internal sealed class NodeMonitor(RegistryKeeper keeper, FailureDetectorOptions options, TimeProvider clock, Action<string> tell)
+/// <summary>
+/// Asks the nodes of the table who they are and takes out the dead, as <see cref="FailureDetector"/> decides.
+/// </summary>
+internal sealed class NodeMonitor(
+    RegistryKeeper keeper,
+    FailureDetectorOptions options,
+    TimeProvider clock,
+    Action<string> tell
+)
 {
     /// <summary>How often it is looked whose turn it is. It adds to the time until a dead node is noticed.</summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(0.05);
@@ -40,8 +47,7 @@ internal sealed class NodeMonitor(RegistryKeeper keeper, FailureDetectorOptions 
                 }
 
                 ForgetPeers();
-            }
-            while (await timer.WaitForNextTickAsync(stop));
+            } while (await timer.WaitForNextTickAsync(stop));
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -114,7 +120,9 @@ internal sealed class NodeMonitor(RegistryKeeper keeper, FailureDetectorOptions 
             return known;
         }
 
-        return HostAndPort.TryParse(address, out var parsed) ? _peers[address] = new ClassicPeer(parsed, options.AnswerTimeout) : null;
+        return HostAndPort.TryParse(address, out var parsed)
+            ? _peers[address] = new ClassicPeer(parsed, options.AnswerTimeout)
+            : null;
     }
 
     private void ForgetPeers()
@@ -137,6 +145,8 @@ internal sealed class NodeMonitor(RegistryKeeper keeper, FailureDetectorOptions 
         }
     }
 
-    /// <summary>In floating point: in whole numbers the product is too large once a machine has run for some hours.</summary>
+    /// <summary>
+    /// In floating point: in whole numbers the product is too large once a machine has run for some hours.
+    /// </summary>
     private Instant Now() => new((long)(clock.GetTimestamp() * 1e6 / clock.TimestampFrequency));
 }

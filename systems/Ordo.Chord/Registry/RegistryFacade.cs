@@ -4,15 +4,24 @@ using Ordo.Chord.Facade;
 
 namespace Ordo.Chord.Registry;
 
-/// <summary><c>RegistryClientService</c>: the registry for clients of another implementation (specs/s08 §3, optional facade).</summary>
+/// <summary>
+/// <c>RegistryClientService</c>: the registry for clients of another implementation (specs/s08 §3, optional facade).
+/// </summary>
 internal sealed class RegistryFacade(RegistryKeeper keeper) : RegistryClientService.RegistryClientServiceBase
 {
-    public override async Task get_chord_info(Empty request, IServerStreamWriter<NodeInfoItem> responseStream, ServerCallContext context)
+    public override async Task get_chord_info(
+        Empty request,
+        IServerStreamWriter<NodeInfoItem> responseStream,
+        ServerCallContext context
+    )
     {
         responseStream.WriteOptions = new WriteOptions(WriteFlags.BufferHint);
         foreach (var node in keeper.Table.Nodes)
         {
-            await responseStream.WriteAsync(new NodeInfoItem { Id = node.Id, Address = node.Address }, context.CancellationToken);
+            await responseStream.WriteAsync(
+                new NodeInfoItem { Id = node.Id, Address = node.Address },
+                context.CancellationToken
+            );
         }
     }
 

@@ -5,9 +5,13 @@ using Ordo.CommandLine;
 namespace Ordo.Chord.Registry;
 
 /// <summary>The one place where the table changes.</summary>
-/// <remarks>A change is on disk before anybody hears of it; readers take the table that stands and never wait.</remarks>
+/// <remarks>
+/// A change is on disk before anybody hears of it; readers take the table that stands and never wait.
+/// </remarks>
 /// <param name="file">Where each change is written first.</param>
-/// <param name="print">Gets a line for each node that comes, in the order of the ids: under the gate, so it must not wait.</param>
+/// <param name="print">
+/// Gets a line for each node that comes, in the order of the ids: under the gate, so it must not wait.
+/// </param>
 internal sealed class RegistryKeeper(RegistryTable table, TableFile file, Action<string> print)
 {
     private readonly Lock _gate = new();

@@ -7,8 +7,12 @@ namespace Ordo.Chord.Registry;
 /// <param name="Bits">m: the ring has 2^m places; 1 to 31.</param>
 internal sealed record RegistryOptions(HostAndPort Address, int Bits, string Data)
 {
-    /// <summary>Whether a table without living nodes is forgotten at the start, so that ids begin anew. Default false.</summary>
-    /// <remarks>So it is in specs/s08 §4 ("nothing at start"); else the table stays, and its dead nodes go one by one.</remarks>
+    /// <summary>
+    /// Whether a table without living nodes is forgotten at the start, so that ids begin anew. Default false.
+    /// </summary>
+    /// <remarks>
+    /// So it is in specs/s08 §4 ("nothing at start"); else the table stays, and its dead nodes go one by one.
+    /// </remarks>
     public bool ForgetsDeadRing { get; init; }
 
     public FailureDetectorOptions Detector { get; init; } = new();

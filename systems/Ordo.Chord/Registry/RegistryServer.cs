@@ -31,7 +31,11 @@ internal sealed class RegistryServer : IAsyncDisposable
     /// <param name="print">Gets the lines of specs/s08 §4, one by one. It must not wait for who reads them.</param>
     /// <exception cref="CommandException">The directory cannot be used, or its table is another ring's.</exception>
     /// <exception cref="PortException">The port cannot be listened on.</exception>
-    public static async Task<RegistryServer> StartAsync(RegistryOptions options, Action<string> print, Action<string> tell)
+    public static async Task<RegistryServer> StartAsync(
+        RegistryOptions options,
+        Action<string> print,
+        Action<string> tell
+    )
     {
         var (disk, held) = TakeDirectory(options.Data);
         ServerPorts? port = null;

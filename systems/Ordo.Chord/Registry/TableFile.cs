@@ -4,13 +4,17 @@ using Ordo.Storage;
 
 namespace Ordo.Chord.Registry;
 
-/// <summary>The table on disk. It is replaced as a whole: after a crash the file is the table before or after a change.</summary>
+/// <summary>
+/// The table on disk. It is replaced as a whole: after a crash the file is the table before or after a change.
+/// </summary>
 internal sealed class TableFile(IDisk disk)
 {
     private const string Name = "table";
     private const string Unfinished = "table.tmp";
 
-    /// <summary>Far above the largest table: <see cref="RegistryTable.MaxNodes"/> nodes with the longest host names are 18 MB.</summary>
+    /// <summary>
+    /// Far above the largest table: <see cref="RegistryTable.MaxNodes"/> nodes with the longest host names are 18 MB.
+    /// </summary>
     private const long MaxBytes = 32 * 1024 * 1024;
 
     /// <summary>Reads the table; null when none was ever written.</summary>
@@ -27,11 +31,15 @@ internal sealed class TableFile(IDisk disk)
         var bytes = new byte[Math.Min(file.Length, MaxBytes)];
         var read = file.Read(0, bytes);
         return RegistryTableCodec.TryDecode(bytes.AsSpan(0, read), out var problem)
-            ?? throw new CommandException($"the table in '{disk}' is damaged: {problem}. Remove that directory, or give another one with --data, and the nodes register anew.");
+            ?? throw new CommandException(
+                $"the table in '{disk}' is damaged: {problem}. Remove that directory, or give another one with --data, and the nodes register anew."
+            );
     }
 
     /// <summary>Writes a table; it is durable when this returns.</summary>
-    /// <exception cref="IOException">The disk fails, or is full; the file holds the table before, or this one.</exception>
+    /// <exception cref="IOException">
+    /// The disk fails, or is full; the file holds the table before, or this one.
+    /// </exception>
     public void Save(RegistryTable table)
     {
         disk.Delete(Unfinished);

@@ -14,7 +14,9 @@ internal static class TableOpening
         var found = Load(file, options.Data);
         if (found is null || found.Nodes.Count == 0)
         {
-            return found is { } empty && empty.Bits == options.Bits && !options.ForgetsDeadRing ? empty : RegistryTable.Empty(options.Bits);
+            return found is { } empty && empty.Bits == options.Bits && !options.ForgetsDeadRing
+                ? empty
+                : RegistryTable.Empty(options.Bits);
         }
 
         if (options.ForgetsDeadRing && !await AnyAnswersAsync(found, options.Detector))
@@ -25,7 +27,9 @@ internal static class TableOpening
 
         return found.Bits == options.Bits
             ? found
-            : throw new CommandException($"'{options.Data}' holds a ring of m = {found.Bits}: start the registry with {found.Bits}, or give another directory with --data.");
+            : throw new CommandException(
+                $"'{options.Data}' holds a ring of m = {found.Bits}: start the registry with {found.Bits}, or give another directory with --data."
+            );
     }
 
     private static RegistryTable? Load(TableFile file, string directory)
@@ -46,13 +50,17 @@ internal static class TableOpening
         var addresses = table.Nodes.ToLookup(node => node.Address, node => node.Id, StringComparer.Ordinal);
         try
         {
-            await Parallel.ForEachAsync(addresses, new ParallelOptions { MaxDegreeOfParallelism = limits.MaxUnderWay, CancellationToken = found.Token }, async (ids, token) =>
-            {
-                if (await AnswersAsync(ids, limits.AnswerTimeout, token))
+            await Parallel.ForEachAsync(
+                addresses,
+                new ParallelOptions { MaxDegreeOfParallelism = limits.MaxUnderWay, CancellationToken = found.Token },
+                async (ids, token) =>
                 {
-                    await found.CancelAsync();
+                    if (await AnswersAsync(ids, limits.AnswerTimeout, token))
+                    {
+                        await found.CancelAsync();
+                    }
                 }
-            });
+            );
             return false;
         }
         catch (OperationCanceledException)
@@ -62,7 +70,11 @@ internal static class TableOpening
     }
 
     /// <summary>Whether a node of the old ring lives at an address, and not somebody else by now.</summary>
-    private static async Task<bool> AnswersAsync(IGrouping<string, int> ids, TimeSpan timeout, CancellationToken cancellation)
+    private static async Task<bool> AnswersAsync(
+        IGrouping<string, int> ids,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
     {
         if (!HostAndPort.TryParse(ids.Key, out var parsed))
         {

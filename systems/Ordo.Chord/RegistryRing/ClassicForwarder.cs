@@ -11,13 +11,15 @@ namespace Ordo.Chord.RegistryRing;
 
 /// <summary>Stands in for the nodes that speak the classic protocol only.</summary>
 /// <remarks>
-/// An operation becomes a call of the same method there (specs/s08 §5), and what comes back becomes the outcome. What only our own nodes
-/// can be asked is answered from the registry's table, so that no lookup takes the others for dead.
+/// An operation becomes a call of the same method there (specs/s08 §5), and what comes back becomes the outcome. What
+/// only our own nodes can be asked is answered from the registry's table, so that no lookup takes the others for dead.
 /// </remarks>
 /// <param name="post">Takes an answer to whoever asked.</param>
 internal sealed class ClassicForwarder(ChordOptions options, Action<Envelope> post) : IDisposable
 {
-    /// <summary>How many calls may be under way. A node written against the spec works on ten at a time; the others wait there.</summary>
+    /// <summary>
+    /// How many calls may be under way. A node written against the spec works on ten at a time; the others wait there.
+    /// </summary>
     private const int MaxUnderWay = 1024;
 
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(4);
@@ -32,7 +34,9 @@ internal sealed class ClassicForwarder(ChordOptions options, Action<Envelope> po
     /// <summary>The addresses that speak the classic protocol only.</summary>
     public IReadOnlySet<string> Addresses { get; private set; } = new HashSet<string>();
 
-    /// <summary>Takes the registry's table, and who in it speaks the classic protocol only; the loop calls this.</summary>
+    /// <summary>
+    /// Takes the registry's table, and who in it speaks the classic protocol only; the loop calls this.
+    /// </summary>
     public void Follow(GivenTable table, IReadOnlySet<string> classic)
     {
         Table = table;
@@ -88,14 +92,21 @@ internal sealed class ClassicForwarder(ChordOptions options, Action<Envelope> po
     {
         if (operation.Kind.IsWrite() && !_written.TryAdd(operation.Stamp, Stopwatch.GetTimestamp()))
         {
-            // A classic node does not know that it was asked before: what the first call finds is the answer to this one, too.
+            // A classic node does not know that it was asked before: what the first call finds is the answer to this
+            // one, too.
             return;
         }
 
         if (Interlocked.Increment(ref _underWay) > MaxUnderWay)
         {
             Interlocked.Decrement(ref _underWay);
-            post(new Envelope(to, operation.Origin, OutcomeOf(operation, to, OutcomeKind.Refused, $"{Show(to)} has too much to do: try again")));
+            post(
+                new Envelope(
+                    to,
+                    operation.Origin,
+                    OutcomeOf(operation, to, OutcomeKind.Refused, $"{Show(to)} has too much to do: try again")
+                )
+            );
             return;
         }
 
@@ -112,13 +123,18 @@ internal sealed class ClassicForwarder(ChordOptions options, Action<Envelope> po
         return peer;
     }
 
-    /// <summary>Saves copies of a dead node of ours at the classic node that owns them by now, which keeps what it has already.</summary>
+    /// <summary>
+    /// Saves copies of a dead node of ours at the classic node that owns them by now, which keeps what it has already.
+    /// </summary>
     private async Task SaveAllAsync(ClassicPeer peer, NodeRef from, NodeRef to, Hold hold)
     {
         var isFull = false;
         try
         {
-            await Task.WhenAll(hold.Entries.Where(entry => !entry.IsRemoved).Select(entry => peer.SaveAsync(ClassicRange.KeyOf(options.Space, entry), entry.Text!)));
+            await Task.WhenAll(
+                hold.Entries.Where(entry => !entry.IsRemoved)
+                    .Select(entry => peer.SaveAsync(ClassicRange.KeyOf(options.Space, entry), entry.Text!))
+            );
         }
         catch (Exception failure) when (failure is RpcException or ObjectDisposedException)
         {
@@ -159,21 +175,42 @@ internal sealed class ClassicForwarder(ChordOptions options, Action<Envelope> po
         {
             case OperationKind.Find:
                 var found = await peer.FindAsync(operation.Key);
-                return OutcomeOf(operation, OwnerOf(found, node, table), found.State ? OutcomeKind.Done : OutcomeKind.Absent);
+                return OutcomeOf(
+                    operation,
+                    OwnerOf(found, node, table),
+                    found.State ? OutcomeKind.Done : OutcomeKind.Absent
+                );
             case OperationKind.Save:
                 var saved = await peer.SaveAsync(operation.Key, operation.Text ?? "");
-                return OutcomeOf(operation, OwnerOf(saved.Message, node, table), saved.State ? OutcomeKind.Done : OutcomeKind.Exists);
+                return OutcomeOf(
+                    operation,
+                    OwnerOf(saved.Message, node, table),
+                    saved.State ? OutcomeKind.Done : OutcomeKind.Exists
+                );
             case OperationKind.Put:
                 await peer.RemoveAsync(operation.Key);
                 var put = await peer.SaveAsync(operation.Key, operation.Text ?? "");
-                return OutcomeOf(operation, OwnerOf(put.Message, node, table), put.State ? OutcomeKind.Done : OutcomeKind.Exists);
+                return OutcomeOf(
+                    operation,
+                    OwnerOf(put.Message, node, table),
+                    put.State ? OutcomeKind.Done : OutcomeKind.Exists
+                );
             case OperationKind.Remove:
                 var removed = await peer.RemoveAsync(operation.Key);
-                return OutcomeOf(operation, OwnerOf(removed.Message, node, table), removed.State ? OutcomeKind.Done : OutcomeKind.Absent);
+                return OutcomeOf(
+                    operation,
+                    OwnerOf(removed.Message, node, table),
+                    removed.State ? OutcomeKind.Done : OutcomeKind.Absent
+                );
             case OperationKind.Locate:
                 return OutcomeOf(operation, node, OutcomeKind.Done);
             default:
-                return OutcomeOf(operation, node, OutcomeKind.Refused, $"{Show(node)} speaks the classic protocol, which does not hand out texts");
+                return OutcomeOf(
+                    operation,
+                    node,
+                    OutcomeKind.Refused,
+                    $"{Show(node)} speaks the classic protocol, which does not hand out texts"
+                );
         }
     }
 
@@ -182,7 +219,9 @@ internal sealed class ClassicForwarder(ChordOptions options, Action<Envelope> po
     private static Outcome OutcomeOf(Operation operation, NodeRef owner, OutcomeKind kind, string? problem = null) =>
         new(operation.Number, kind, owner, null, [.. operation.Path, owner], problem);
 
-    /// <summary>The node that a classic answer tells by number and address; the one that was asked when it makes no sense.</summary>
+    /// <summary>
+    /// The node that a classic answer tells by number and address; the one that was asked when it makes no sense.
+    /// </summary>
     private NodeRef OwnerOf(find_output found, NodeRef asked, GivenTable? table)
     {
         if (found.Id < 0 || found.Id >= 1L << options.Space.Bits)
@@ -190,10 +229,15 @@ internal sealed class ClassicForwarder(ChordOptions options, Action<Envelope> po
             return asked;
         }
 
-        return HostAndPort.TryParse(found.Addr, out var address) ? new NodeRef(options.Space.FromNumber(found.Id), $"{address}") : table?.Find(found.Id) ?? asked;
+        return HostAndPort.TryParse(found.Addr, out var address)
+            ? new NodeRef(options.Space.FromNumber(found.Id), $"{address}")
+            : table?.Find(found.Id) ?? asked;
     }
 
     /// <summary>The node whose number a classic answer tells; the one that was asked when it tells none.</summary>
     private static NodeRef OwnerOf(string message, NodeRef asked, GivenTable? table) =>
-        int.TryParse(message, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && table?.Find(number) is { } owner ? owner : asked;
+        int.TryParse(message, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+        && table?.Find(number) is { } owner
+            ? owner
+            : asked;
 }

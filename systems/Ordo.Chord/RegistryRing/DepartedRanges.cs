@@ -5,8 +5,8 @@ namespace Ordo.Chord.RegistryRing;
 
 /// <summary>The places of classic nodes that have left a short while ago: there a number as a key is a place.</summary>
 /// <remarks>
-/// Such a node gives its place back first, waits 1.5 s, and then saves everything on its successor, with the number of the place instead of
-/// the key (specs/s08 §6).
+/// Such a node gives its place back first, waits 1.5 s, and then saves everything on its successor, with the number of
+/// the place instead of the key (specs/s08 §6).
 /// </remarks>
 internal sealed class DepartedRanges
 {
@@ -37,5 +37,6 @@ internal sealed class DepartedRanges
     }
 
     /// <summary>Whether a place belonged to such a node.</summary>
-    public bool Covers(Instant now, RingId place) => _ranges.Exists(range => now <= range.Until && place.IsIn(range.From, range.To));
+    public bool Covers(Instant now, RingId place) =>
+        _ranges.Exists(range => now <= range.Until && place.IsIn(range.From, range.To));
 }

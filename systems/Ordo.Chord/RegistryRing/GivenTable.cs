@@ -36,7 +36,12 @@ internal sealed class GivenTable
         var others = new Dictionary<int, NodeRef>();
         foreach (var text in entries.Take(MaxNodes))
         {
-            if (ClassicEntry.TryParse(text, out var entry) && entry.Id < 1L << space.Bits && entry.Id != space.ToClassic(self.Id) && entry.Address != self.Address)
+            if (
+                ClassicEntry.TryParse(text, out var entry)
+                && entry.Id < 1L << space.Bits
+                && entry.Id != space.ToClassic(self.Id)
+                && entry.Address != self.Address
+            )
             {
                 others.TryAdd(entry.Id, new NodeRef(space.FromNumber(entry.Id), entry.Address));
             }
@@ -46,13 +51,15 @@ internal sealed class GivenTable
     }
 
     /// <summary>The table without the nodes that a node should not be led to.</summary>
-    public GivenTable Where(Func<NodeRef, bool> isKnown) => new(_space, _self, Predecessor is not null && isKnown(Predecessor) ? Predecessor : null, Others.Where(isKnown));
+    public GivenTable Where(Func<NodeRef, bool> isKnown) =>
+        new(_space, _self, Predecessor is not null && isKnown(Predecessor) ? Predecessor : null, Others.Where(isKnown));
 
     /// <summary>The node to which a place belongs by this table.</summary>
     public NodeRef OwnerOf(RingId place) => _clockwise.FirstOrDefault(node => node.Id >= place) ?? _clockwise[0];
 
     /// <summary>Where the range of a node begins by this table, excluded: at the node before it.</summary>
-    public RingId RangeStartOf(NodeRef node) => (_clockwise.LastOrDefault(other => other.Id < node.Id) ?? _clockwise[^1]).Id;
+    public RingId RangeStartOf(NodeRef node) =>
+        (_clockwise.LastOrDefault(other => other.Id < node.Id) ?? _clockwise[^1]).Id;
 
     /// <summary>The node of a number; null when the table has none.</summary>
     public NodeRef? Find(int number)

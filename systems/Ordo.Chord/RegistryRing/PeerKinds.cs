@@ -6,10 +6,12 @@ using NodeRef = Ordo.Chord.Machine.NodeRef;
 
 namespace Ordo.Chord.RegistryRing;
 
-/// <summary>Finds out which nodes of a registry's ring are our own, and which speak the classic protocol only.</summary>
+/// <summary>
+/// Finds out which nodes of a registry's ring are our own, and which speak the classic protocol only.
+/// </summary>
 /// <remarks>
-/// A node is asked until it answers, and nobody is led to it before: classic nodes stand in the table before they listen, and some never
-/// come to it. Whoever comes back at the same address has another id, and is asked anew.
+/// A node is asked until it answers, and nobody is led to it before: classic nodes stand in the table before they
+/// listen, and some never come to it. Whoever comes back at the same address has another id, and is asked anew.
 /// </remarks>
 internal sealed class PeerKinds(TimeProvider clock)
 {
@@ -18,7 +20,9 @@ internal sealed class PeerKinds(TimeProvider clock)
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a node is left alone that is silent instead of refusing: the table waits for the answers.</summary>
+    /// <summary>
+    /// How long a node is left alone that is silent instead of refusing: the table waits for the answers.
+    /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly HashSet<NodeRef> _own = [];
@@ -66,7 +70,9 @@ internal sealed class PeerKinds(TimeProvider clock)
     private async Task AskAsync(NodeRef node, CancellationToken cancellation)
     {
         var began = clock.GetTimestamp();
-        var status = HostAndPort.TryParse(node.Address, out var address) ? await AskAsync(address, cancellation) : StatusCode.Unavailable;
+        var status = HostAndPort.TryParse(node.Address, out var address)
+            ? await AskAsync(address, cancellation)
+            : StatusCode.Unavailable;
         lock (_silent)
         {
             _silent.Remove(node);

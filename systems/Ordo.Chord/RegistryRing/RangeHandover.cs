@@ -7,7 +7,9 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.RegistryRing;
 
-/// <summary>Keys that come from a successor that speaks the classic protocol only, and that go to one (specs/s08 §6).</summary>
+/// <summary>
+/// Keys that come from a successor that speaks the classic protocol only, and that go to one (specs/s08 §6).
+/// </summary>
 /// <param name="kinds">Who speaks the classic protocol only.</param>
 /// <param name="warn">Gets a line when keys stay where they should not.</param>
 internal sealed class RangeHandover(NodeHost host, PeerKinds kinds, Action<string> warn)
@@ -20,7 +22,10 @@ internal sealed class RangeHandover(NodeHost host, PeerKinds kinds, Action<strin
     /// <summary>Takes the keys of this node's range over, once it stands in the table.</summary>
     public async Task TakeOverAsync(CancellationToken cancellation)
     {
-        var (successor, from, to) = await host.CallAsync((nodes, _) => (nodes[0].Table.Successor, nodes[0].Range.Start, nodes[0].Self.Id), cancellation);
+        var (successor, from, to) = await host.CallAsync(
+            (nodes, _) => (nodes[0].Table.Successor, nodes[0].Range.Start, nodes[0].Self.Id),
+            cancellation
+        );
         if (AddressOf(successor) is not { } address)
         {
             return;
@@ -40,16 +45,21 @@ internal sealed class RangeHandover(NodeHost host, PeerKinds kinds, Action<strin
                         nodes[0].Take(now, entries);
                         return true;
                     },
-                    cancellation);
+                    cancellation
+                );
             }
         }
         catch (RpcException failure)
         {
-            warn($"node {space.Show(successor.Id)} at {successor.Address} did not hand over the keys of its old range: {failure.Status.Detail}");
+            warn(
+                $"node {space.Show(successor.Id)} at {successor.Address} did not hand over the keys of its old range: {failure.Status.Detail}"
+            );
         }
     }
 
-    /// <summary>Gives the keys of this node to its successor, once others have had time to see in the table that it is gone.</summary>
+    /// <summary>
+    /// Gives the keys of this node to its successor, once others have had time to see in the table that it is gone.
+    /// </summary>
     public async Task HandOverAsync()
     {
         var (successor, entries) = await host.CallAsync((nodes, _) => (nodes[0].Table.Successor, Owned(nodes[0])));
@@ -71,12 +81,18 @@ internal sealed class RangeHandover(NodeHost host, PeerKinds kinds, Action<strin
         }
         catch (RpcException failure)
         {
-            warn($"{entries.Count - given} of {entries.Count} keys were not taken by the node at {successor.Address}, and are gone: {failure.Status.Detail}");
+            warn(
+                $"{entries.Count - given} of {entries.Count} keys were not taken by the node at {successor.Address}, and are gone: {failure.Status.Detail}"
+            );
         }
     }
 
     /// <summary>Copies of what others own stay with them.</summary>
-    private static List<Entry> Owned(ChordNode node) => [.. node.Store.All().Where(entry => !entry.IsRemoved && node.Range.Owns(entry.Name.Place))];
+    private static List<Entry> Owned(ChordNode node) =>
+        [.. node.Store.All().Where(entry => !entry.IsRemoved && node.Range.Owns(entry.Name.Place))];
 
-    private HostAndPort? AddressOf(NodeRef successor) => kinds.Classic.Contains(successor.Address) && HostAndPort.TryParse(successor.Address, out var address) ? address : null;
+    private HostAndPort? AddressOf(NodeRef successor) =>
+        kinds.Classic.Contains(successor.Address) && HostAndPort.TryParse(successor.Address, out var address)
+            ? address
+            : null;
 }

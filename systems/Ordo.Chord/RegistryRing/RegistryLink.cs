@@ -11,7 +11,8 @@ namespace Ordo.Chord.RegistryRing;
 /// <summary>A node's place in a registry's table: asks for it, follows the table, and gives it back.</summary>
 /// <param name="kinds">Finds out who in the table speaks what.</param>
 /// <param name="warn">Gets a line when the registry falls silent, and when it is back.</param>
-internal sealed class RegistryLink(HostAndPort registry, HostAndPort self, PeerKinds kinds, Action<string> warn) : IDisposable
+internal sealed class RegistryLink(HostAndPort registry, HostAndPort self, PeerKinds kinds, Action<string> warn)
+    : IDisposable
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
@@ -26,7 +27,9 @@ internal sealed class RegistryLink(HostAndPort registry, HostAndPort self, PeerK
 
     /// <summary>Asks for a place.</summary>
     /// <returns>m: the ring has 2^m places.</returns>
-    /// <exception cref="RpcException">The registry is silent or talks nonsense; FAILED_PRECONDITION: it has no place.</exception>
+    /// <exception cref="RpcException">
+    /// The registry is silent or talks nonsense; FAILED_PRECONDITION: it has no place.
+    /// </exception>
     public async Task<int> RegisterAsync(CancellationToken cancellation)
     {
         var answer = await _registry.RegisterAsync(self, cancellation);
@@ -88,7 +91,11 @@ internal sealed class RegistryLink(HostAndPort registry, HostAndPort self, PeerK
                 await RegisterAgainAsync(host, cancellation);
                 table = await LookAsync(host.Options.Space, cancellation)
                     ?? throw new RpcException(
-                        new Status(StatusCode.FailedPrecondition, $"node {Id}, which it has just taken in, is not in its table"));
+                        new Status(
+                            StatusCode.FailedPrecondition,
+                            $"node {Id}, which it has just taken in, is not in its table"
+                        )
+                    );
             }
 
             if (asked is { } place)
@@ -151,12 +158,22 @@ internal sealed class RegistryLink(HostAndPort registry, HostAndPort self, PeerK
 
         var (all, isWhole) = await AllAsync(own, cancellation);
         return PlaceOf(all) ?? !isWhole
-            ? GivenTable.Read(space, new NodeRef(space.FromNumber(Id), self.ToString()), own.Predecessor, all.Concat(own.FingerTable))
+            ? GivenTable.Read(
+                space,
+                new NodeRef(space.FromNumber(Id), self.ToString()),
+                own.Predecessor,
+                all.Concat(own.FingerTable)
+            )
             : null;
     }
 
-    /// <summary>All nodes of the table; those that this node's own fingers tell where the registry tells no more.</summary>
-    private async Task<(IReadOnlyList<string> Entries, bool IsWhole)> AllAsync(pft_output own, CancellationToken cancellation)
+    /// <summary>
+    /// All nodes of the table; those that this node's own fingers tell where the registry tells no more.
+    /// </summary>
+    private async Task<(IReadOnlyList<string> Entries, bool IsWhole)> AllAsync(
+        pft_output own,
+        CancellationToken cancellation
+    )
     {
         try
         {
@@ -168,7 +185,9 @@ internal sealed class RegistryLink(HostAndPort registry, HostAndPort self, PeerK
         }
     }
 
-    /// <summary>Whether a table has this node under its id; false when that id is another node's, null when nobody has it.</summary>
+    /// <summary>
+    /// Whether a table has this node under its id; false when that id is another node's, null when nobody has it.
+    /// </summary>
     private bool? PlaceOf(IEnumerable<string> all)
     {
         bool? isOwn = null;
@@ -199,7 +218,11 @@ internal sealed class RegistryLink(HostAndPort registry, HostAndPort self, PeerK
             await DeregisterAsync();
             Id = before;
             throw new RpcException(
-                new Status(StatusCode.FailedPrecondition, $"its ring has {bits} bits now, and this node is of one with {space.Bits}"));
+                new Status(
+                    StatusCode.FailedPrecondition,
+                    $"its ring has {bits} bits now, and this node is of one with {space.Bits}"
+                )
+            );
         }
 
         warn($"the registry at {registry} knew node {before} no more: this is node {Id} from now on");

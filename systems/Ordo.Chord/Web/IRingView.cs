@@ -2,7 +2,8 @@ namespace Ordo.Chord.Web;
 
 /// <summary>What a node can tell of its ring to those who draw it, many at once.</summary>
 /// <remarks>
-/// Every method answers within the node's own time limits: what it could not learn stands in the picture's problem and is no exception.
+/// Every method answers within the node's own time limits: what it could not learn stands in the picture's problem and
+/// is no exception.
 /// </remarks>
 internal interface IRingView
 {

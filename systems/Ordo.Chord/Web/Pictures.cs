@@ -3,11 +3,20 @@ namespace Ordo.Chord.Web;
 /// <summary>The ring as one node sees it.</summary>
 /// <param name="Self">The id of the node that tells it.</param>
 /// <param name="Bits">The ring has 2^bits places; 1 to 160.</param>
-/// <param name="Mode"><c>ring</c> where nodes find each other, <c>registry</c> where a registry hands out places and tables.</param>
+/// <param name="Mode">
+/// <c>ring</c> where nodes find each other, <c>registry</c> where a registry hands out places and tables.
+/// </param>
 /// <param name="Replicas">On how many nodes a key lies, its owner included.</param>
 /// <param name="Nodes">All nodes known to be in the ring, clockwise from place zero.</param>
 /// <param name="Problem">One sentence on why the picture may be incomplete, or null.</param>
-internal sealed record RingPicture(string Self, int Bits, string Mode, int Replicas, IReadOnlyList<RingNode> Nodes, string? Problem);
+internal sealed record RingPicture(
+    string Self,
+    int Bits,
+    string Mode,
+    int Replicas,
+    IReadOnlyList<RingNode> Nodes,
+    string? Problem
+);
 
 /// <summary>One node of the ring.</summary>
 /// <param name="Id">Its place, 40 hexadecimal digits in lower case.</param>
@@ -16,8 +25,18 @@ internal sealed record RingPicture(string Self, int Bits, string Mode, int Repli
 /// <param name="Address">Where it listens, <c>host:port</c>.</param>
 /// <param name="Keys">How many keys it owns, or null where it does not tell.</param>
 /// <param name="Copies">How many keys of other nodes it holds copies of, or null where it does not tell.</param>
-/// <param name="State"><see cref="Live"/>, or <see cref="Silent"/> for a node that did not answer lately and is not removed yet.</param>
-internal sealed record RingNode(string Id, string Label, double Turn, string Address, long? Keys, long? Copies, string State)
+/// <param name="State">
+/// <see cref="Live"/>, or <see cref="Silent"/> for a node that did not answer lately and is not removed yet.
+/// </param>
+internal sealed record RingNode(
+    string Id,
+    string Label,
+    double Turn,
+    string Address,
+    long? Keys,
+    long? Copies,
+    string State
+)
 {
     /// <summary>The <see cref="State"/> of a node that answers.</summary>
     public const string Live = "live";
@@ -33,8 +52,12 @@ internal sealed record RingNode(string Id, string Label, double Turn, string Add
 /// <param name="Successors">The ids of the nodes after it, nearest first.</param>
 /// <param name="Keys">How many keys it owns, or null where it does not tell.</param>
 /// <param name="Copies">How many keys of other nodes it holds copies of, or null where it does not tell.</param>
-/// <param name="OwnsFrom">It owns the places after this turn up to its own; the whole ring where this is its own turn.</param>
-/// <param name="Kind"><see cref="Ordo"/>, or <see cref="Classic"/> if it speaks only the teaching protocol; null if silent.</param>
+/// <param name="OwnsFrom">
+/// It owns the places after this turn up to its own; the whole ring where this is its own turn.
+/// </param>
+/// <param name="Kind">
+/// <see cref="Ordo"/>, or <see cref="Classic"/> if it speaks only the teaching protocol; null if silent.
+/// </param>
 internal sealed record NodePicture(
     string Id,
     string Label,
@@ -45,7 +68,8 @@ internal sealed record NodePicture(
     long? Keys,
     long? Copies,
     double OwnsFrom,
-    string? Kind)
+    string? Kind
+)
 {
     /// <summary>The <see cref="Kind"/> of a node of ours.</summary>
     public const string Ordo = "ordo";
@@ -55,7 +79,9 @@ internal sealed record NodePicture(
 }
 
 /// <summary>Fingers of consecutive numbers that lead to the same node.</summary>
-/// <param name="First">The number of the first one; finger i begins 2^(i − 1) places after the node, and i counts from 1.</param>
+/// <param name="First">
+/// The number of the first one; finger i begins 2^(i − 1) places after the node, and i counts from 1.
+/// </param>
 /// <param name="StartTurn">Where the first one begins, 0 to 1.</param>
 /// <param name="Node">The id of the first node at that place or after it.</param>
 internal sealed record FingerPicture(int First, int Last, double StartTurn, string Node);
@@ -75,4 +101,5 @@ internal sealed record LookupPicture(
     string Owner,
     bool Found,
     string? Text,
-    string? Problem);
+    string? Problem
+);

@@ -13,10 +13,14 @@ namespace Ordo.Chord.Web;
 /// <summary>The picture of the ring for a browser, read only: the page, and its data as JSON.</summary>
 internal static class WebFace
 {
-    /// <summary>The longest key to look up, in UTF-8: far more than anyone types, and small enough for a request line.</summary>
+    /// <summary>
+    /// The longest key to look up, in UTF-8: far more than anyone types, and small enough for a request line.
+    /// </summary>
     public const int MaxKeyBytes = 64 * 1024;
 
-    /// <summary>A key of <see cref="MaxKeyBytes"/> with each byte written as <c>%XX</c>, and the path before it.</summary>
+    /// <summary>
+    /// A key of <see cref="MaxKeyBytes"/> with each byte written as <c>%XX</c>, and the path before it.
+    /// </summary>
     private const int MaxRequestLineBytes = (3 * MaxKeyBytes) + 256;
 
     private const int IdDigits = 40;
@@ -24,8 +28,11 @@ internal static class WebFace
     /// <summary>What stands before the names of the page's files in this program (<c>Web/Pages</c>).</summary>
     private const string FilePrefix = "Web/";
 
-    /// <summary>Lets the longest key through: Kestrel refuses request lines above 8 KiB before any route sees them.</summary>
-    public static void Allow(KestrelServerLimits limits) => limits.MaxRequestLineSize = Math.Max(limits.MaxRequestLineSize, MaxRequestLineBytes);
+    /// <summary>
+    /// Lets the longest key through: Kestrel refuses request lines above 8 KiB before any route sees them.
+    /// </summary>
+    public static void Allow(KestrelServerLimits limits) =>
+        limits.MaxRequestLineSize = Math.Max(limits.MaxRequestLineSize, MaxRequestLineBytes);
 
     /// <summary>Adds <c>/</c>, the page's files and <c>/api/…</c>.</summary>
     /// <param name="view">What the node knows.</param>
@@ -37,11 +44,23 @@ internal static class WebFace
             routes.MapGet(path == "/ring.html" ? "/" : path, send);
         }
 
-        var ring = new SharedRing(view, time, routes.ServiceProvider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
-        routes.MapGet("/api/ring", async context => await SendAsync(context, await ring.LookAsync().WaitAsync(context.RequestAborted)));
+        var ring = new SharedRing(
+            view,
+            time,
+            routes.ServiceProvider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
+        );
+        routes.MapGet("/api/ring", async context =>
+            await SendAsync(context, await ring.LookAsync().WaitAsync(context.RequestAborted))
+        );
         routes.MapGet("/api/node/{id}", context => NodeAsync(context, view));
         routes.MapGet("/api/lookup", context => LookupAsync(context, view));
-        routes.MapGet("/api/{**rest}", context => RefuseAsync(context, StatusCodes.Status404NotFound, "There is /api/ring, /api/node/{id} and /api/lookup?key=…"));
+        routes.MapGet("/api/{**rest}", context =>
+            RefuseAsync(
+                context,
+                StatusCodes.Status404NotFound,
+                "There is /api/ring, /api/node/{id} and /api/lookup?key=…"
+            )
+        );
     }
 
     private static async Task NodeAsync(HttpContext context, IRingView view)
@@ -49,28 +68,43 @@ internal static class WebFace
         var id = (string)context.GetRouteValue("id")!;
         if (id.Length != IdDigits || !id.All(char.IsAsciiHexDigit))
         {
-            await RefuseAsync(context, StatusCodes.Status400BadRequest, $"A node's id has {IdDigits} hexadecimal digits; /api/ring lists them.");
+            await RefuseAsync(
+                context,
+                StatusCodes.Status400BadRequest,
+                $"A node's id has {IdDigits} hexadecimal digits; /api/ring lists them."
+            );
             return;
         }
 
         var node = await view.NodeAsync(id.ToLowerInvariant(), context.RequestAborted);
-        await (node is null
-            ? RefuseAsync(context, StatusCodes.Status404NotFound, "The ring has no node of that id now; /api/ring lists those it has.")
-            : SendAsync(context, node));
+        await (
+            node is null
+                ? RefuseAsync(
+                    context,
+                    StatusCodes.Status404NotFound,
+                    "The ring has no node of that id now; /api/ring lists those it has."
+                )
+                : SendAsync(context, node)
+        );
     }
 
     private static async Task LookupAsync(HttpContext context, IRingView view)
     {
         var keys = context.Request.Query["key"];
-        var problem = keys.Count != 1 ? "Say one key: /api/lookup?key=Kazan. The empty key is key=."
-            : Encoding.UTF8.GetByteCount($"{keys}") > MaxKeyBytes ? $"A key looked up here has at most {MaxKeyBytes} bytes in UTF-8."
+        var problem =
+            keys.Count != 1 ? "Say one key: /api/lookup?key=Kazan. The empty key is key=."
+            : Encoding.UTF8.GetByteCount($"{keys}") > MaxKeyBytes
+                ? $"A key looked up here has at most {MaxKeyBytes} bytes in UTF-8."
             : null;
-        await (problem is null
-            ? SendAsync(context, await view.LookupAsync($"{keys}", context.RequestAborted))
-            : RefuseAsync(context, StatusCodes.Status400BadRequest, problem));
+        await (
+            problem is null
+                ? SendAsync(context, await view.LookupAsync($"{keys}", context.RequestAborted))
+                : RefuseAsync(context, StatusCodes.Status400BadRequest, problem)
+        );
     }
 
-    private static Task RefuseAsync(HttpContext context, int status, string detail) => Results.Problem(detail, statusCode: status).ExecuteAsync(context);
+    private static Task RefuseAsync(HttpContext context, int status, string detail) =>
+        Results.Problem(detail, statusCode: status).ExecuteAsync(context);
 
     private static Task SendAsync<T>(HttpContext context, T picture)
     {

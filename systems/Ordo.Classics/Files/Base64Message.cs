@@ -3,7 +3,9 @@ using System.Text;
 
 namespace Ordo.Classics.Files;
 
-/// <summary>A message of the published protocol (specs/s03 §4): parts in base64, joined by <c>-</c>, without an end.</summary>
+/// <summary>
+/// A message of the published protocol (specs/s03 §4): parts in base64, joined by <c>-</c>, without an end.
+/// </summary>
 internal static class Base64Message
 {
     public static string Write(string part) => Convert.ToBase64String(Encoding.UTF8.GetBytes(part));
@@ -16,6 +18,8 @@ internal static class Base64Message
     {
         var text = Encoding.ASCII.GetString(received).TrimEnd('\r', '\n').Split('-')[0];
         var bytes = new byte[text.Length];
-        return text.Length > 0 && Convert.TryFromBase64String(text, bytes, out var count) ? Encoding.UTF8.GetString(bytes, 0, count) : null;
+        return text.Length > 0 && Convert.TryFromBase64String(text, bytes, out var count)
+            ? Encoding.UTF8.GetString(bytes, 0, count)
+            : null;
     }
 }

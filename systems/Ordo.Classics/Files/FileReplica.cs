@@ -3,7 +3,9 @@ using Ordo.Client;
 
 namespace Ordo.Classics.Files;
 
-/// <summary>The files of one server (specs/s03 §6): it applies every change in the order of the topic, from the first one on.</summary>
+/// <summary>
+/// The files of one server (specs/s03 §6): it applies every change in the order of the topic, from the first one on.
+/// </summary>
 /// <remarks>The topic is the history: whoever comes late reads it from the beginning.</remarks>
 internal sealed class FileReplica : IDisposable
 {
@@ -37,7 +39,9 @@ internal sealed class FileReplica : IDisposable
     /// <summary>Keeps up with the others until told to stop.</summary>
     /// <param name="history">What to begin with, where nothing has been changed yet; may be empty.</param>
     /// <param name="leads">Whether the member of this server can lead the others.</param>
-    /// <exception cref="OrdoHistoryGoneException">Somebody has removed changes from the topic, or all of it.</exception>
+    /// <exception cref="OrdoHistoryGoneException">
+    /// Somebody has removed changes from the topic, or all of it.
+    /// </exception>
     public async Task RunAsync(IReadOnlyList<Transaction> history, bool leads, CancellationToken stop)
     {
         var topic = await _changes.JoinAsync(new TopicLimits(), stop);
@@ -47,8 +51,13 @@ internal sealed class FileReplica : IDisposable
             _caughtUp.TrySetResult();
         }
 
-        await foreach (var ended in Task.WhenEach(
-            _changes.FollowAsync(new TopicPlace(1, topic.Id), mayMiss: false, stop), BeginAsync(history, stop), leads ? WatchLeaderAsync(stop) : Task.CompletedTask))
+        await foreach (
+            var ended in Task.WhenEach(
+                _changes.FollowAsync(new TopicPlace(1, topic.Id), mayMiss: false, stop),
+                BeginAsync(history, stop),
+                leads ? WatchLeaderAsync(stop) : Task.CompletedTask
+            )
+        )
         {
             await ended;
         }
@@ -69,7 +78,9 @@ internal sealed class FileReplica : IDisposable
 
     public void Dispose() => _history.Dispose();
 
-    /// <summary>Has the others take over a history from before, and puts the new history file in the place of the last one.</summary>
+    /// <summary>
+    /// Has the others take over a history from before, and puts the new history file in the place of the last one.
+    /// </summary>
     private async Task BeginAsync(IReadOnlyList<Transaction> history, CancellationToken stop)
     {
         await _caughtUp.Task.WaitAsync(stop);

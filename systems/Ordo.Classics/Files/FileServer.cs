@@ -32,7 +32,7 @@ internal sealed class FileServer(FileReplica files, Action<string> print)
     private static async Task<string?> ReadAsync(ConnectionContext client)
     {
         var input = client.Transport.Input;
-        for (string? request = null; ;)
+        for (string? request = null; ; )
         {
             using var limit = new CancellationTokenSource(request is null ? Patience : Pause);
             try

@@ -3,20 +3,27 @@ using System.Text;
 
 namespace Ordo.Classics.Files;
 
-/// <summary>A change with its place in the order: the epoch rises with each new leader, the counter with each change in it.</summary>
+/// <summary>
+/// A change with its place in the order: the epoch rises with each new leader, the counter with each change in it.
+/// </summary>
 internal sealed record Transaction(string Command, long Epoch, long Counter)
 {
     /// <summary>Reads a line of a history file; null when it is none.</summary>
     public static Transaction? Parse(string line) =>
-        line.Split(' ') is [.. var command, var epoch, var counter] && FileCommand.TryParse(string.Join(' ', command), out var change) && change.IsChange
-        && long.TryParse(epoch, NumberStyles.None, CultureInfo.InvariantCulture, out var first) && long.TryParse(counter, NumberStyles.None, CultureInfo.InvariantCulture, out var second)
+        line.Split(' ') is [.. var command, var epoch, var counter]
+        && FileCommand.TryParse(string.Join(' ', command), out var change)
+        && change.IsChange
+        && long.TryParse(epoch, NumberStyles.None, CultureInfo.InvariantCulture, out var first)
+        && long.TryParse(counter, NumberStyles.None, CultureInfo.InvariantCulture, out var second)
             ? new Transaction($"{change}", first, second)
             : null;
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Command} {Epoch} {Counter}");
 }
 
-/// <summary>The files of one server: the same on each that has applied the same changes in the same order (specs/s03 §5 and §6).</summary>
+/// <summary>
+/// The files of one server: the same on each that has applied the same changes in the same order (specs/s03 §5 and §6).
+/// </summary>
 internal sealed class FileSystem
 {
     private readonly Dictionary<string, StringBuilder> _files = [];
@@ -37,10 +44,16 @@ internal sealed class FileSystem
         return (transaction, Change(change));
     }
 
-    /// <summary>Takes over a history from before; of several the longest, until a client has changed something.</summary>
+    /// <summary>
+    /// Takes over a history from before; of several the longest, until a client has changed something.
+    /// </summary>
     public bool TryRestore(IReadOnlyList<Transaction> history)
     {
-        if (IsChanged || history is not [.., var (_, epoch, counter)] || (epoch, counter + 1).CompareTo((_epoch, _counter)) <= 0)
+        if (
+            IsChanged
+            || history is not [.., var (_, epoch, counter)]
+            || (epoch, counter + 1).CompareTo((_epoch, _counter)) <= 0
+        )
         {
             return false;
         }
@@ -56,9 +69,10 @@ internal sealed class FileSystem
         return true;
     }
 
-    public string Read(string file) => _files.TryGetValue(file, out var text)
-        ? $"SERVER: READING FILE '{file}':\n{text}"
-        : $"SERVER: ERROR: FILE '{file}' NOT IN FILESYSTEM AT THIS TIME";
+    public string Read(string file) =>
+        _files.TryGetValue(file, out var text)
+            ? $"SERVER: READING FILE '{file}':\n{text}"
+            : $"SERVER: ERROR: FILE '{file}' NOT IN FILESYSTEM AT THIS TIME";
 
     private string Change(FileCommand change)
     {

@@ -31,8 +31,17 @@ internal static class FilesClient
                 case ["exit"]:
                     output.WriteLine("CLIENT: EXITING");
                     return;
-                case ["sleep", var time] when double.TryParse(time, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds) && seconds < int.MaxValue / 1000:
-                    output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"CLIENT: SLEEPING FOR {seconds:F1} seconds"));
+                case ["sleep", var time]
+                    when double.TryParse(
+                        time,
+                        NumberStyles.AllowDecimalPoint,
+                        CultureInfo.InvariantCulture,
+                        out var seconds
+                    )
+                        && seconds < int.MaxValue / 1000:
+                    output.WriteLine(
+                        string.Create(CultureInfo.InvariantCulture, $"CLIENT: SLEEPING FOR {seconds:F1} seconds")
+                    );
                     await Task.Delay(TimeSpan.FromSeconds(seconds));
                     break;
                 case var _ when FileCommand.TryParse(line, out _):
@@ -48,7 +57,12 @@ internal static class FilesClient
 
     private static async Task<string> AskAsync(HostAndPort server, string line)
     {
-        var answer = await Connections.AskAsync(server, Base64Message.Write(line), $"no server answers at {server}: start some with 'ordo {SystemVerb.Name} files'.");
-        return Base64Message.ReadFirst(new ReadOnlySequence<byte>(Encoding.ASCII.GetBytes(answer))) ?? throw new CommandException($"{server} is no server of files.");
+        var answer = await Connections.AskAsync(
+            server,
+            Base64Message.Write(line),
+            $"no server answers at {server}: start some with 'ordo {SystemVerb.Name} files'."
+        );
+        return Base64Message.ReadFirst(new ReadOnlySequence<byte>(Encoding.ASCII.GetBytes(answer)))
+            ?? throw new CommandException($"{server} is no server of files.");
     }
 }

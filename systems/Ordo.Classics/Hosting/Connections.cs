@@ -8,7 +8,9 @@ namespace Ordo.Classics.Hosting;
 /// <summary>Connections that serve one request, on both sides.</summary>
 internal static class Connections
 {
-    /// <summary>How long a client may take to send or to leave: a connection closed before could cost it the answer.</summary>
+    /// <summary>
+    /// How long a client may take to send or to leave: a connection closed before could cost it the answer.
+    /// </summary>
     private static readonly TimeSpan LeaveLimit = TimeSpan.FromSeconds(1);
 
     /// <summary>Asks a server over a connection of its own, and gives all that it answers.</summary>

@@ -4,7 +4,9 @@ using Ordo.Client;
 
 namespace Ordo.Classics.Hosting;
 
-/// <summary>A server that takes every message of a topic in its order, and answers its own requests when their turn comes.</summary>
+/// <summary>
+/// A server that takes every message of a topic in its order, and answers its own requests when their turn comes.
+/// </summary>
 /// <param name="deliver">Takes a message, and gives the answer for whoever asked for it.</param>
 internal sealed class TopicServer<T>(ITopic topic, Func<TopicMessage, T> deliver, Action<string> print)
 {

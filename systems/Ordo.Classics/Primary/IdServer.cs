@@ -6,7 +6,9 @@ using Ordo.CommandLine;
 namespace Ordo.Classics.Primary;
 
 /// <summary>One of the servers (specs/s02 §2), which all give ids and hold the same last one.</summary>
-/// <remarks>A request is a message of the topic and its offset the id, so that no two requests can get one id, whoever fails.</remarks>
+/// <remarks>
+/// A request is a message of the topic and its offset the id, so that no two requests can get one id, whoever fails.
+/// </remarks>
 internal sealed class IdServer
 {
     public const string GetId = "get_id";
@@ -30,7 +32,12 @@ internal sealed class IdServer
     public async Task RunAsync(PrimaryConfig config, CancellationToken stop)
     {
         var ids = await _ids.JoinAsync(Kept, stop);
-        await using var port = await XmlRpcPort.ListenAsync(new IPEndPoint(config.Host, config.ClientPortOf(_number)), GetId, async () => XmlRpc.Int(await GetIdAsync()), stop);
+        await using var port = await XmlRpcPort.ListenAsync(
+            new IPEndPoint(config.Host, config.ClientPortOf(_number)),
+            GetId,
+            async () => XmlRpc.Int(await GetIdAsync()),
+            stop
+        );
         _log($"SERVER {_number} CAN HANDLE CLIENT REQUESTS ON {config.Address}:{config.ClientPortOf(_number)}");
         if (_number == 1)
         {

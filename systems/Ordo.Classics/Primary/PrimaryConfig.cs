@@ -43,7 +43,9 @@ internal sealed record PrimaryConfig
 
     public int ClientPortOf(int server) => ListedPortOf(server) + ToClientPort;
 
-    /// <summary>Reads a <c>config.json</c>, by default that of the working folder; what is left out has its default.</summary>
+    /// <summary>
+    /// Reads a <c>config.json</c>, by default that of the working folder; what is left out has its default.
+    /// </summary>
     /// <exception cref="CommandException">It cannot be read, or a value is none.</exception>
     public static PrimaryConfig Read(string? path)
     {
@@ -55,22 +57,33 @@ internal sealed record PrimaryConfig
         path ??= DefaultFile;
         try
         {
-            return (JsonSerializer.Deserialize<PrimaryConfig>(File.ReadAllText(path)) ?? new PrimaryConfig()).Check(path) with { Path = path };
+            return (JsonSerializer.Deserialize<PrimaryConfig>(File.ReadAllText(path)) ?? new PrimaryConfig()).Check(
+                path
+            ) with
+            {
+                Path = path,
+            };
         }
         catch (JsonException failure)
         {
-            throw new CommandException($"{path}, line {(failure.LineNumber ?? 0) + 1}: expected {{\"MASTER_ADDRESS\": \"127.0.0.1\", \"MASTER_PORT\": 3896, \"NO_OF_SERVERS\": 3, \"PORT_START_RANGE\": 5485}}.");
+            throw new CommandException(
+                $"{path}, line {(failure.LineNumber ?? 0) + 1}: expected {{\"MASTER_ADDRESS\": \"127.0.0.1\", \"MASTER_PORT\": 3896, \"NO_OF_SERVERS\": 3, \"PORT_START_RANGE\": 5485}}."
+            );
         }
     }
 
     private PrimaryConfig Check(string path)
     {
-        var problem = Address != "localhost" && !IPAddress.TryParse(Address, out _) ? $"MASTER_ADDRESS is '{Address}'; allowed: an IP address or localhost"
+        var problem =
+            Address != "localhost" && !IPAddress.TryParse(Address, out _)
+                ? $"MASTER_ADDRESS is '{Address}'; allowed: an IP address or localhost"
             : Servers is < 1 or > MaxServers ? $"NO_OF_SERVERS is {Servers}; allowed: 1 to {MaxServers}"
-            : StartPort < 1 || StartPort > IPEndPoint.MaxPort - ToClientPort - Servers + 1 ? $"PORT_START_RANGE is {StartPort}; allowed: 1 to {IPEndPoint.MaxPort - ToClientPort - Servers + 1}"
-            : ControllerPort is < 1 or > IPEndPoint.MaxPort || Numbers.Any(server => ControllerPort == ListedPortOf(server) || ControllerPort == ClientPortOf(server))
+            : StartPort < 1 || StartPort > IPEndPoint.MaxPort - ToClientPort - Servers + 1
+                ? $"PORT_START_RANGE is {StartPort}; allowed: 1 to {IPEndPoint.MaxPort - ToClientPort - Servers + 1}"
+            : ControllerPort is < 1 or > IPEndPoint.MaxPort
+            || Numbers.Any(server => ControllerPort == ListedPortOf(server) || ControllerPort == ClientPortOf(server))
                 ? $"MASTER_PORT is {ControllerPort}; allowed: 1 to {IPEndPoint.MaxPort}, and none of the servers"
-                : null;
+            : null;
         return problem is null ? this : throw new CommandException($"{path}: {problem}.");
     }
 }

@@ -15,7 +15,12 @@ internal sealed class XmlRpcPort(string method, Func<Task<XElement>> call)
     private const int MaxBody = 64 * 1024;
 
     /// <exception cref="PortException">The port is taken, or is none of this machine.</exception>
-    public static async Task<ServerPorts> ListenAsync(IPEndPoint address, string method, Func<Task<XElement>> call, CancellationToken cancellation)
+    public static async Task<ServerPorts> ListenAsync(
+        IPEndPoint address,
+        string method,
+        Func<Task<XElement>> call,
+        CancellationToken cancellation
+    )
     {
         var port = new ServerPorts();
         port.Limit(limits => limits.MaxRequestBodySize = MaxBody);
@@ -44,7 +49,9 @@ internal sealed class XmlRpcPort(string method, Func<Task<XElement>> call)
         try
         {
             var asked = await XmlRpc.ReadCallAsync(body, cancellation);
-            return asked == method ? XmlRpc.Answer(await call()) : XmlRpc.Fault($"<class 'Exception'>:method \"{asked}\" is not supported");
+            return asked == method
+                ? XmlRpc.Answer(await call())
+                : XmlRpc.Fault($"<class 'Exception'>:method \"{asked}\" is not supported");
         }
         catch (XmlException)
         {

@@ -5,7 +5,9 @@ using Ordo.Ordering.Raft;
 
 namespace Ordo.Classics.Raft;
 
-/// <summary>A server without port and clock: the values, and the product's Raft machine speaking the calls of specs/s09 §3.</summary>
+/// <summary>
+/// A server without port and clock: the values, and the product's Raft machine speaking the calls of specs/s09 §3.
+/// </summary>
 /// <remarks>There is no disk: what is to be flushed counts as flushed at once.</remarks>
 internal sealed class NodeMachine
 {
@@ -29,12 +31,18 @@ internal sealed class NodeMachine
 
     public int Term => (int)_raft.Term.Value;
 
-    /// <summary>Who leads as far as known here, maybe this server; <see cref="MemberId.None"/> while nobody does.</summary>
+    /// <summary>
+    /// Who leads as far as known here, maybe this server; <see cref="MemberId.None"/> while nobody does.
+    /// </summary>
     public MemberId Leader => _raft.Leader;
 
-    /// <summary>The leader, or while one is elected whom this server voted for; null when that is nobody else.</summary>
+    /// <summary>
+    /// The leader, or while one is elected whom this server voted for; null when that is nobody else.
+    /// </summary>
     public RaftServer? LeaderToTell =>
-        !Leader.IsNone ? _config[Leader] : !_vote.IsNone && _vote != _self ? _config[_vote] : null;
+        !Leader.IsNone ? _config[Leader]
+        : !_vote.IsNone && _vote != _self ? _config[_vote]
+        : null;
 
     /// <summary>What is committed and applied here.</summary>
     public IReadOnlyDictionary<string, string> Values => _values;
@@ -46,13 +54,29 @@ internal sealed class NodeMachine
     }
 
     public RequestVoteResponse Answer(RequestVoteRequest request, Instant now) =>
-        new() { Result = Receive(_config.MemberOf(request.CandidateId), RaftWire.Read(request), now) is VoteReply { Granted: true }, Term = Term };
+        new()
+        {
+            Result =
+                Receive(_config.MemberOf(request.CandidateId), RaftWire.Read(request), now)
+                    is VoteReply { Granted: true },
+            Term = Term,
+        };
 
     public AppendEntriesResponse Answer(AppendEntriesRequest request, Instant now) =>
-        new() { Success = !IsSecondLeader(request) && Receive(_config.MemberOf(request.LeaderId), RaftWire.Read(request), now) is AppendAccepted, Term = Term };
+        new()
+        {
+            Success =
+                !IsSecondLeader(request)
+                && Receive(_config.MemberOf(request.LeaderId), RaftWire.Read(request), now) is AppendAccepted,
+            Term = Term,
+        };
 
-    /// <summary>A term has one leader: whoever else says that he leads is a stranger, or was voted for by servers that forgot it.</summary>
-    private bool IsSecondLeader(AppendEntriesRequest request) => request.LeaderTerm == Term && !Leader.IsNone && Leader != _config.MemberOf(request.LeaderId);
+    /// <summary>
+    /// A term has one leader: whoever else says that he leads is a stranger, or was voted for by servers that forgot
+    /// it.
+    /// </summary>
+    private bool IsSecondLeader(AppendEntriesRequest request) =>
+        request.LeaderTerm == Term && !Leader.IsNone && Leader != _config.MemberOf(request.LeaderId);
 
     /// <summary>Takes a message, and gives the answer to it, if it has one.</summary>
     public RaftMessage? Receive(MemberId from, RaftMessage message, Instant now)
@@ -61,7 +85,9 @@ internal sealed class NodeMachine
         return EndTurn();
     }
 
-    /// <summary>Sets a value; only a leader can. The task tells once it is committed, or another entry is in its place.</summary>
+    /// <summary>
+    /// Sets a value; only a leader can. The task tells once it is committed, or another entry is in its place.
+    /// </summary>
     public Task<bool> SetAsync(string key, string value)
     {
         if (!_raft.TrySubmit(_self, RaftWire.SetCommand(key, value)))
@@ -83,21 +109,25 @@ internal sealed class NodeMachine
         return calls;
     }
 
-    /// <summary>No pre-vote, no quorum check, no hints: others know none, and a leader without a majority goes on (specs/s09 §5).</summary>
-    private static RaftOptions OptionsOf(RaftConfig config, MemberId self) => new()
-    {
-        Self = self,
-        Voters = config.Members,
-        ElectionTimeoutMin = TimeSpan.FromMilliseconds(150),
-        ElectionTimeoutMax = TimeSpan.FromMilliseconds(300),
-        HeartbeatInterval = TimeSpan.FromMilliseconds(50),
-        ClosedLinkStagger = TimeSpan.Zero,
-        PreVote = false,
-        CheckQuorum = false,
-        ConflictHints = false,
-        FollowersForget = true,
-        MaxInflightAppends = 1,
-    };
+    /// <summary>
+    /// No pre-vote, no quorum check, no hints: others know none, and a leader without a majority goes on (specs/s09
+    /// §5).
+    /// </summary>
+    private static RaftOptions OptionsOf(RaftConfig config, MemberId self) =>
+        new()
+        {
+            Self = self,
+            Voters = config.Members,
+            ElectionTimeoutMin = TimeSpan.FromMilliseconds(150),
+            ElectionTimeoutMax = TimeSpan.FromMilliseconds(300),
+            HeartbeatInterval = TimeSpan.FromMilliseconds(50),
+            ClosedLinkStagger = TimeSpan.Zero,
+            PreVote = false,
+            CheckQuorum = false,
+            ConflictHints = false,
+            FollowersForget = true,
+            MaxInflightAppends = 1,
+        };
 
     /// <summary>Has everything done that the machine wants; gives its answer to whoever asked in this turn.</summary>
     private RaftMessage? EndTurn()
@@ -113,7 +143,9 @@ internal sealed class NodeMachine
                 {
                     answer = (RaftMessage)message;
                 }
-                else if (RaftWire.Call(to, message, _config[_self].Id, index => _raft.TermAt(index) ?? default) is { } call)
+                else if (
+                    RaftWire.Call(to, message, _config[_self].Id, index => _raft.TermAt(index) ?? default) is { } call
+                )
                 {
                     _calls.Add(call);
                 }
@@ -128,8 +160,7 @@ internal sealed class NodeMachine
             {
                 _raft.Persisted(batch.Mark);
             }
-        }
-        while (batch is not null);
+        } while (batch is not null);
         return answer;
     }
 

@@ -10,7 +10,9 @@ using Ordo.Ordering.Raft;
 
 namespace Ordo.Classics.Raft;
 
-/// <summary>A server with its port: a lock owns the machine, a timer wakes it, and the calls to others run beside it.</summary>
+/// <summary>
+/// A server with its port: a lock owns the machine, a timer wakes it, and the calls to others run beside it.
+/// </summary>
 internal sealed class NodeServer : IAsyncDisposable
 {
     /// <summary>Some elections: a later answer is of no use.</summary>
@@ -59,13 +61,18 @@ internal sealed class NodeServer : IAsyncDisposable
     private Instant Now => default(Instant) + (Elapsed - _suspended);
 
     /// <summary>Serves until told to stop.</summary>
-    /// <exception cref="CommandException">The port cannot be listened on, or the servers have forgotten too much to agree.</exception>
+    /// <exception cref="CommandException">
+    /// The port cannot be listened on, or the servers have forgotten too much to agree.
+    /// </exception>
     public async Task RunAsync(CancellationToken stop)
     {
         await _port.StartAsync(stop);
 
-        // The first call of a process takes as long as some elections: it is one to itself, refused while there is no machine.
-        await CallAsync(RaftWire.Call(_self, new VoteRequest(default, default, default, Transfer: false), Self.Id, _ => default)!);
+        // The first call of a process takes as long as some elections: it is one to itself, refused while there is no
+        // machine.
+        await CallAsync(
+            RaftWire.Call(_self, new VoteRequest(default, default, default, Transfer: false), Self.Id, _ => default)!
+        );
         lock (_gate)
         {
             _print($"The server starts at {Self.Address}");
@@ -88,7 +95,9 @@ internal sealed class NodeServer : IAsyncDisposable
             if (_machine is null || Elapsed < _suspendedUntil)
             {
                 SetTimer(); // It may have rung a little early.
-                throw new RpcException(new Status(StatusCode.Unavailable, "The server is currently suspended. Try again later."));
+                throw new RpcException(
+                    new Status(StatusCode.Unavailable, "The server is currently suspended. Try again later.")
+                );
             }
 
             try
@@ -98,7 +107,11 @@ internal sealed class NodeServer : IAsyncDisposable
             catch (OrderInvariantException)
             {
                 _machine = null;
-                _ended.TrySetException(new CommandException("the servers have forgotten too much to agree, since they keep nothing when they end: start all of them anew."));
+                _ended.TrySetException(
+                    new CommandException(
+                        "the servers have forgotten too much to agree, since they keep nothing when they end: start all of them anew."
+                    )
+                );
                 throw new RpcException(new Status(StatusCode.Unavailable, "The server ends."));
             }
 
@@ -115,34 +128,46 @@ internal sealed class NodeServer : IAsyncDisposable
     }
 
     /// <summary>Tells who leads, on the console too.</summary>
-    public RaftServer? GetLeader() => Do((machine, _) =>
-    {
-        _print("Command from client: getleader");
-        _print($"{machine.LeaderToTell?.ToString() ?? "None"}");
-        return machine.LeaderToTell;
-    });
+    public RaftServer? GetLeader() =>
+        Do(
+            (machine, _) =>
+            {
+                _print("Command from client: getleader");
+                _print($"{machine.LeaderToTell?.ToString() ?? "None"}");
+                return machine.LeaderToTell;
+            }
+        );
 
     /// <summary>Hears and says nothing for a while, in which no time passes for the machine.</summary>
-    public void Suspend(float seconds) => Do((_, _) =>
-    {
-        if (seconds is not (>= 0 and <= MaxSuspendSeconds))
-        {
-            throw new RpcException(new Status(StatusCode.InvalidArgument, $"A server sleeps for 0 to {MaxSuspendSeconds} seconds."));
-        }
+    public void Suspend(float seconds) =>
+        Do(
+            (_, _) =>
+            {
+                if (seconds is not (>= 0 and <= MaxSuspendSeconds))
+                {
+                    throw new RpcException(
+                        new Status(StatusCode.InvalidArgument, $"A server sleeps for 0 to {MaxSuspendSeconds} seconds.")
+                    );
+                }
 
-        _print($"Command from client: suspend {seconds}");
-        _print($"Sleeping for {seconds} seconds");
-        var period = TimeSpan.FromSeconds(seconds);
-        (_suspended, _suspendedUntil) = (_suspended + period, Elapsed + period);
-        return seconds;
-    });
+                _print($"Command from client: suspend {seconds}");
+                _print($"Sleeping for {seconds} seconds");
+                var period = TimeSpan.FromSeconds(seconds);
+                (_suspended, _suspendedUntil) = (_suspended + period, Elapsed + period);
+                return seconds;
+            }
+        );
 
-    /// <summary>Sets a value through the leader; false when it is not committed within the time for it, though it may be later.</summary>
+    /// <summary>
+    /// Sets a value through the leader; false when it is not committed within the time for it, though it may be later.
+    /// </summary>
     public async Task<SetValResponse> SetAsync(SetValRequest request)
     {
         if (request.Key.Length + request.Value.Length > MaxSetChars)
         {
-            throw new RpcException(new Status(StatusCode.InvalidArgument, $"A key has at most {MaxSetChars} characters with its value."));
+            throw new RpcException(
+                new Status(StatusCode.InvalidArgument, $"A key has at most {MaxSetChars} characters with its value.")
+            );
         }
 
         var (leader, isSet) = Do((machine, _) => (machine.Leader, machine.SetAsync(request.Key, request.Value)));
@@ -159,8 +184,13 @@ internal sealed class NodeServer : IAsyncDisposable
     }
 
     /// <summary>What is committed here.</summary>
-    public GetValResponse Get(GetValRequest request) => Do((machine, _) =>
-        machine.Values.TryGetValue(request.Key, out var value) ? new GetValResponse { Success = true, Value = value } : new GetValResponse { Value = "None" });
+    public GetValResponse Get(GetValRequest request) =>
+        Do(
+            (machine, _) =>
+                machine.Values.TryGetValue(request.Key, out var value)
+                    ? new GetValResponse { Success = true, Value = value }
+                    : new GetValResponse { Value = "None" }
+        );
 
     public async ValueTask DisposeAsync()
     {
@@ -180,7 +210,10 @@ internal sealed class NodeServer : IAsyncDisposable
     {
         if (_machine is not null)
         {
-            _timer.Change(TimeSpan.FromMilliseconds(Math.Max(0, Math.Ceiling((_machine.NextTimer - Now).TotalMilliseconds))), Timeout.InfiniteTimeSpan);
+            _timer.Change(
+                TimeSpan.FromMilliseconds(Math.Max(0, Math.Ceiling((_machine.NextTimer - Now).TotalMilliseconds))),
+                Timeout.InfiniteTimeSpan
+            );
         }
     }
 
@@ -188,11 +221,13 @@ internal sealed class NodeServer : IAsyncDisposable
     {
         try
         {
-            Do((machine, now) =>
-            {
-                machine.Tick(now);
-                return now;
-            });
+            Do(
+                (machine, now) =>
+                {
+                    machine.Tick(now);
+                    return now;
+                }
+            );
         }
         catch (RpcException)
         {

@@ -10,7 +10,8 @@ namespace Ordo.Classics.Raft;
 /// <summary>The interactive client (specs/s09 §6). It outlives wrong lines, and servers that are not there.</summary>
 internal sealed class RaftClient(TextReader input, TextWriter output) : IDisposable
 {
-    private const string Commands = "Commands: connect <address> <port>, getleader, suspend <seconds>, setval <key> <value>, getval <key>, quit.";
+    private const string Commands =
+        "Commands: connect <address> <port>, getleader, suspend <seconds>, setval <key> <value>, getval <key>, quit.";
 
     /// <summary>A server may take five seconds for a value, and another one before it as much to pass it on.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(12);
@@ -24,7 +25,10 @@ internal sealed class RaftClient(TextReader input, TextWriter output) : IDisposa
         output.WriteLine("The client starts");
         try
         {
-            while (await ReadAsync(stop) is { } line && line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries) is not ["quit"] and var words)
+            while (
+                await ReadAsync(stop) is { } line
+                && line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries) is not ["quit"] and var words
+            )
             {
                 if (await AnswerAsync(words, stop) is { } answer)
                 {
@@ -66,15 +70,25 @@ internal sealed class RaftClient(TextReader input, TextWriter output) : IDisposa
 
         try
         {
-            return await AskAsync(new RaftService.RaftServiceClient(_channel), words, new CallOptions(deadline: DateTime.UtcNow + Patience, cancellationToken: stop));
+            return await AskAsync(
+                new RaftService.RaftServiceClient(_channel),
+                words,
+                new CallOptions(deadline: DateTime.UtcNow + Patience, cancellationToken: stop)
+            );
         }
         catch (RpcException failure) when (!stop.IsCancellationRequested)
         {
-            return failure.Status is { DebugException: null, Detail: { Length: > 0 } told } ? told : $"The server {_server} is unavailable";
+            return failure.Status is { DebugException: null, Detail: { Length: > 0 } told }
+                ? told
+                : $"The server {_server} is unavailable";
         }
     }
 
-    private static async Task<string?> AskAsync(RaftService.RaftServiceClient server, string[] words, CallOptions options)
+    private static async Task<string?> AskAsync(
+        RaftService.RaftServiceClient server,
+        string[] words,
+        CallOptions options
+    )
     {
         switch (words)
         {
@@ -85,9 +99,17 @@ internal sealed class RaftClient(TextReader input, TextWriter output) : IDisposa
                 await server.SuspendAsync(new SuspendRequest { Period = seconds }, options);
                 return null;
             case ["setval", var key, .. { Length: > 0 } value]:
-                return (await server.SetValAsync(new SetValRequest { Key = key, Value = string.Join(' ', value) }, options)).Success ? null : "False";
+                return (
+                    await server.SetValAsync(new SetValRequest { Key = key, Value = string.Join(' ', value) }, options)
+                ).Success
+                    ? null
+                    : "False";
             case ["getval", var key]:
-                return await server.GetValAsync(new GetValRequest { Key = key }, options) is { Success: true, Value: var found } ? found : "None";
+                return
+                    await server.GetValAsync(new GetValRequest { Key = key }, options)
+                        is { Success: true, Value: var found }
+                    ? found
+                    : "None";
             default:
                 return Commands;
         }

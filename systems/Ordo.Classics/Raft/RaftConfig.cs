@@ -25,7 +25,8 @@ internal sealed class RaftConfig
     private readonly List<RaftServer> _servers = [];
 
     /// <summary>The machine's names for the servers: their places, from 1 on.</summary>
-    public IReadOnlyList<MemberId> Members => [.. Enumerable.Range(1, _servers.Count).Select(number => new MemberId(number))];
+    public IReadOnlyList<MemberId> Members =>
+        [.. Enumerable.Range(1, _servers.Count).Select(number => new MemberId(number))];
 
     public RaftServer this[MemberId member] => _servers[member.Value - 1];
 
@@ -40,7 +41,10 @@ internal sealed class RaftConfig
         var config = new RaftConfig();
         foreach (var line in lines.Where(line => !string.IsNullOrWhiteSpace(line)))
         {
-            var server = ParseLine(line) ?? throw new CommandException($"{path}: '{line}' is no server; a line is 'ID ADDRESS PORT', for example '0 127.0.0.1 50000'.");
+            var server = ParseLine(line)
+                ?? throw new CommandException(
+                    $"{path}: '{line}' is no server; a line is 'ID ADDRESS PORT', for example '0 127.0.0.1 50000'."
+                );
             if (!config.MemberOf(server.Id).IsNone)
             {
                 throw new CommandException($"{path} has two servers {server.Id}.");
@@ -49,7 +53,9 @@ internal sealed class RaftConfig
             config._servers.Add(server);
         }
 
-        return config._servers.Count is >= 1 and <= MemberId.Max ? config : throw new CommandException($"{path} has {config._servers.Count} servers; allowed: 1 to {MemberId.Max}.");
+        return config._servers.Count is >= 1 and <= MemberId.Max
+            ? config
+            : throw new CommandException($"{path} has {config._servers.Count} servers; allowed: 1 to {MemberId.Max}.");
     }
 
     private static RaftServer? ParseLine(string line) =>

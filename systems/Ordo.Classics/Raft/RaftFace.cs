@@ -9,10 +9,13 @@ internal sealed class RaftFace(NodeServer server) : RaftService.RaftServiceBase
     public override Task<RequestVoteResponse> RequestVote(RequestVoteRequest request, ServerCallContext context) =>
         Task.FromResult(server.Do((machine, now) => machine.Answer(request, now)));
 
-    public override Task<AppendEntriesResponse> AppendEntries(AppendEntriesRequest request, ServerCallContext context) =>
-        Task.FromResult(server.Do((machine, now) => machine.Answer(request, now)));
+    public override Task<AppendEntriesResponse> AppendEntries(
+        AppendEntriesRequest request,
+        ServerCallContext context
+    ) => Task.FromResult(server.Do((machine, now) => machine.Answer(request, now)));
 
-    public override Task<GetLeaderResponse> GetLeader(GetLeaderRequest request, ServerCallContext context) => Task.FromResult(ToResponse(server.GetLeader()));
+    public override Task<GetLeaderResponse> GetLeader(GetLeaderRequest request, ServerCallContext context) =>
+        Task.FromResult(ToResponse(server.GetLeader()));
 
     public override Task<SuspendResponse> Suspend(SuspendRequest request, ServerCallContext context)
     {
@@ -20,11 +23,14 @@ internal sealed class RaftFace(NodeServer server) : RaftService.RaftServiceBase
         return Task.FromResult(new SuspendResponse());
     }
 
-    public override Task<SetValResponse> SetVal(SetValRequest request, ServerCallContext context) => server.SetAsync(request);
+    public override Task<SetValResponse> SetVal(SetValRequest request, ServerCallContext context) =>
+        server.SetAsync(request);
 
-    public override Task<GetValResponse> GetVal(GetValRequest request, ServerCallContext context) => Task.FromResult(server.Get(request));
+    public override Task<GetValResponse> GetVal(GetValRequest request, ServerCallContext context) =>
+        Task.FromResult(server.Get(request));
 
-    public static GetLeaderResponse ToResponse(RaftServer? leader) => new() { LeaderId = leader?.Id ?? -1, Address = leader?.Address.ToString() ?? "" };
+    public static GetLeaderResponse ToResponse(RaftServer? leader) =>
+        new() { LeaderId = leader?.Id ?? -1, Address = leader?.Address.ToString() ?? "" };
 }
 
 /// <summary>The same for the clients of DamirNabiull.</summary>
@@ -33,7 +39,8 @@ internal sealed class ClientFace(NodeServer server) : ClientService.ClientServic
     public override Task<ConnectResponse> Connect(EmptyMessage request, ServerCallContext context) =>
         Task.FromResult(server.Do((machine, _) => new ConnectResponse { Term = machine.Term, Id = server.Self.Id }));
 
-    public override Task<GetLeaderResponse> GetLeader(EmptyMessage request, ServerCallContext context) => Task.FromResult(RaftFace.ToResponse(server.GetLeader()));
+    public override Task<GetLeaderResponse> GetLeader(EmptyMessage request, ServerCallContext context) =>
+        Task.FromResult(RaftFace.ToResponse(server.GetLeader()));
 
     public override Task<EmptyMessage> Suspend(SuspendWholeRequest request, ServerCallContext context)
     {
@@ -41,17 +48,25 @@ internal sealed class ClientFace(NodeServer server) : ClientService.ClientServic
         return Task.FromResult(new EmptyMessage());
     }
 
-    public override Task<SetValResponse> SetVal(SetValRequest request, ServerCallContext context) => server.SetAsync(request);
+    public override Task<SetValResponse> SetVal(SetValRequest request, ServerCallContext context) =>
+        server.SetAsync(request);
 
-    public override Task<GetValResponse> GetVal(GetValRequest request, ServerCallContext context) => Task.FromResult(server.Get(request));
+    public override Task<GetValResponse> GetVal(GetValRequest request, ServerCallContext context) =>
+        Task.FromResult(server.Get(request));
 }
 
 /// <summary>The same for the clients of ummagumm-a.</summary>
 internal sealed class LowercaseFace(NodeServer server) : Wire.Raft.RaftBase
 {
-    public override Task<GetLeaderAnswer> get_leader(EmptyMessage request, ServerCallContext context) => Task.FromResult(server.GetLeader() is { } leader
-        ? new GetLeaderAnswer { Leader = new GetLeaderPosAnswer { LeaderId = (uint)leader.Id, LeaderAddress = $"{leader.Address}" } }
-        : new GetLeaderAnswer { EmptyMessage = new EmptyMessage() });
+    public override Task<GetLeaderAnswer> get_leader(EmptyMessage request, ServerCallContext context) =>
+        Task.FromResult(
+            server.GetLeader() is { } leader
+                ? new GetLeaderAnswer
+                {
+                    Leader = new GetLeaderPosAnswer { LeaderId = (uint)leader.Id, LeaderAddress = $"{leader.Address}" },
+                }
+                : new GetLeaderAnswer { EmptyMessage = new EmptyMessage() }
+        );
 
     public override Task<EmptyMessage> suspend(SuspendRequest request, ServerCallContext context)
     {
@@ -59,7 +74,9 @@ internal sealed class LowercaseFace(NodeServer server) : Wire.Raft.RaftBase
         return Task.FromResult(new EmptyMessage());
     }
 
-    public override Task<SetValResponse> setval(SetValRequest request, ServerCallContext context) => server.SetAsync(request);
+    public override Task<SetValResponse> setval(SetValRequest request, ServerCallContext context) =>
+        server.SetAsync(request);
 
-    public override Task<GetValResponse> getval(GetValRequest request, ServerCallContext context) => Task.FromResult(server.Get(request));
+    public override Task<GetValResponse> getval(GetValRequest request, ServerCallContext context) =>
+        Task.FromResult(server.Get(request));
 }

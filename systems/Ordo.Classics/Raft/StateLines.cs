@@ -45,5 +45,6 @@ internal sealed class StateLines(Action<string> print)
         (_state, _vote) = ((role, term), (term, vote));
     }
 
-    private void TellState(RaftRole role, Term term) => print($"I am a {role.ToString().ToLowerInvariant()}. Term: {term}");
+    private void TellState(RaftRole role, Term term) =>
+        print($"I am a {role.ToString().ToLowerInvariant()}. Term: {term}");
 }

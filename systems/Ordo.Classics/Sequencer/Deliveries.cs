@@ -12,7 +12,9 @@ internal sealed class Deliveries(int servers)
     private readonly long[] _delivered = [.. Enumerable.Repeat(Down, servers)];
     private readonly PriorityQueue<TaskCompletionSource, long> _waiting = new();
 
-    /// <summary>Ends when every server that lives has delivered the id. A slow one counts as down until it reports again.</summary>
+    /// <summary>
+    /// Ends when every server that lives has delivered the id. A slow one counts as down until it reports again.
+    /// </summary>
     public async Task WaitAsync(long id)
     {
         try

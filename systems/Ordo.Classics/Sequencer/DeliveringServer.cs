@@ -6,23 +6,36 @@ using Ordo.Hosting;
 
 namespace Ordo.Classics.Sequencer;
 
-/// <summary>A server (specs/s01 §5): it delivers the ids in their order, and tells each to the sequencer, in a line.</summary>
-/// <remarks>It keeps nothing: the topic has the order, and a server that comes back joins where the others are.</remarks>
+/// <summary>
+/// A server (specs/s01 §5): it delivers the ids in their order, and tells each to the sequencer, in a line.
+/// </summary>
+/// <remarks>
+/// It keeps nothing: the topic has the order, and a server that comes back joins where the others are.
+/// </remarks>
 internal sealed class DeliveringServer(ITopic ids, int port, Action<string> print)
 {
     /// <summary>Runs a server on each of some ports, until it is disposed.</summary>
     /// <exception cref="PortException">A port is taken, or is none of this machine.</exception>
-    public static async Task<ServerPorts> ListenAsync(ITopic ids, IEnumerable<IPEndPoint> addresses, Action<string> print, CancellationToken stop)
+    public static async Task<ServerPorts> ListenAsync(
+        ITopic ids,
+        IEnumerable<IPEndPoint> addresses,
+        Action<string> print,
+        CancellationToken stop
+    )
     {
         var ports = new ServerPorts();
         var listening = addresses.ToList();
-        listening.ForEach(address => ports.Listen(address, new DeliveringServer(ids, address.Port, print).DeliverAsync));
+        listening.ForEach(address =>
+            ports.Listen(address, new DeliveringServer(ids, address.Port, print).DeliverAsync)
+        );
         await ports.StartAsync(stop);
         listening.ForEach(address => print($"Listenning on server: {address.Port}"));
         return ports;
     }
 
-    /// <summary>Serves a connection of the sequencer. Its first line is the last id before those that it delivers.</summary>
+    /// <summary>
+    /// Serves a connection of the sequencer. Its first line is the last id before those that it delivers.
+    /// </summary>
     private async Task DeliverAsync(ConnectionContext sequencer)
     {
         var from = (IPEndPoint)sequencer.RemoteEndPoint!;
@@ -30,7 +43,8 @@ internal sealed class DeliveringServer(ITopic ids, int port, Action<string> prin
         {
             var last = (await ids.GetAsync(cancellationToken: sequencer.ConnectionClosed))?.Last ?? 0;
             Tell(last);
-            await using var delivered = ids.ReadAsync(last + 1, sequencer.ConnectionClosed).GetAsyncEnumerator(sequencer.ConnectionClosed);
+            await using var delivered = ids.ReadAsync(last + 1, sequencer.ConnectionClosed)
+                .GetAsyncEnumerator(sequencer.ConnectionClosed);
             while (true)
             {
                 var next = delivered.MoveNextAsync();

@@ -9,7 +9,9 @@ using Ordo.Hosting;
 
 namespace Ordo.Classics.Sequencer;
 
-/// <summary>The sequencer (specs/s01 §5): each connection gets the next id, once every server that lives has delivered it.</summary>
+/// <summary>
+/// The sequencer (specs/s01 §5): each connection gets the next id, once every server that lives has delivered it.
+/// </summary>
 internal sealed class IdSequencer(ITopic ids, IReadOnlyList<IPEndPoint> servers, Action<string> print)
 {
     private static readonly TimeSpan ConnectAgainAfter = TimeSpan.FromMilliseconds(200);
@@ -20,7 +22,9 @@ internal sealed class IdSequencer(ITopic ids, IReadOnlyList<IPEndPoint> servers,
     /// <exception cref="PortException">The port is taken, or is none of this machine.</exception>
     public async Task RunAsync(IPEndPoint address, CancellationToken stop)
     {
-        var tried = servers.Select(_ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).ToList();
+        var tried = servers
+            .Select(_ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously))
+            .ToList();
         var following = Task.WhenAll(tried.Select((server, number) => FollowAsync(number, server, stop)));
         await Task.WhenAll(tried.Select(server => server.Task));
         await using var clients = new ServerPorts();

@@ -26,7 +26,11 @@ internal static class SequencerClient
     }
 
     private static async Task<string> AskAsync(HostAndPort sequencer) =>
-        await Connections.AskAsync(sequencer, "get", $"no sequencer answers at {sequencer}: start one with 'ordo {SystemVerb.Name} sequencer'.") switch
+        await Connections.AskAsync(
+            sequencer,
+            "get",
+            $"no sequencer answers at {sequencer}: start one with 'ordo {SystemVerb.Name} sequencer'."
+        ) switch
         {
             "" => throw new CommandException($"{sequencer} has no id now: its own lines say why."),
             var id when id.All(char.IsAsciiDigit) => id,

@@ -10,13 +10,20 @@ internal sealed record SequencerConfig(IPAddress Host, int SequencerPort, int St
     public const int MaxServers = 1000;
 
     /// <summary>The names of the published configuration, and those of its sibling.</summary>
-    private static readonly string[][] Names = [["HOST"], ["sequencer_port", "GENERATOR_PORT"], ["start_port", "START_SERVER_PORT"], ["process_count", "SERVER_CNT"]];
+    private static readonly string[][] Names =
+    [
+        ["HOST"],
+        ["sequencer_port", "GENERATOR_PORT"],
+        ["start_port", "START_SERVER_PORT"],
+        ["process_count", "SERVER_CNT"],
+    ];
 
     public static SequencerConfig Default { get; } = new(IPAddress.Loopback, 6000, 7000, 48);
 
     public IPEndPoint Address => new(Host, SequencerPort);
 
-    public IEnumerable<IPEndPoint> ServerAddresses => Enumerable.Range(StartPort, Servers).Select(port => new IPEndPoint(Host, port));
+    public IEnumerable<IPEndPoint> ServerAddresses =>
+        Enumerable.Range(StartPort, Servers).Select(port => new IPEndPoint(Host, port));
 
     /// <summary>Reads <c>name = value</c> lines as Python has them.</summary>
     /// <exception cref="CommandException">The file cannot be read, or lacks a name, or a value is none.</exception>
@@ -24,25 +31,35 @@ internal sealed record SequencerConfig(IPAddress Host, int SequencerPort, int St
 
     internal static SequencerConfig Parse(IEnumerable<string> lines, string path)
     {
-        var values = lines.Select(line => line.Split('#')[0].Split('=', 2, StringSplitOptions.TrimEntries)).Where(parts => parts.Length == 2)
-            .GroupBy(parts => parts[0], parts => parts[1].Trim('"', '\'')).ToDictionary(group => group.Key, group => group.Last());
+        var values = lines
+            .Select(line => line.Split('#')[0].Split('=', 2, StringSplitOptions.TrimEntries))
+            .Where(parts => parts.Length == 2)
+            .GroupBy(parts => parts[0], parts => parts[1].Trim('"', '\''))
+            .ToDictionary(group => group.Key, group => group.Last());
         var host = Text(Names[0]);
         var config = new SequencerConfig(
-            host == "localhost" ? IPAddress.Loopback : IPAddress.TryParse(host, out var address) ? address : throw Wrong(Names[0], host, "an IP address or localhost"),
+            host == "localhost" ? IPAddress.Loopback
+                : IPAddress.TryParse(host, out var address) ? address
+                : throw Wrong(Names[0], host, "an IP address or localhost"),
             Number(Names[1], IPEndPoint.MaxPort),
             Number(Names[2], IPEndPoint.MaxPort),
-            Number(Names[3], MaxServers));
+            Number(Names[3], MaxServers)
+        );
         return config.Check();
 
-        string Text(string[] names) => names.Select(name => values.GetValueOrDefault(name)).FirstOrDefault(value => value is not null)
+        string Text(string[] names) =>
+            names.Select(name => values.GetValueOrDefault(name)).FirstOrDefault(value => value is not null)
             ?? throw new CommandException($"{path} has no line '{names[0]} = …'.");
 
         int Number(string[] names, int max) =>
-            int.TryParse(Text(names), NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= 1 && number <= max
+            int.TryParse(Text(names), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            && number >= 1
+            && number <= max
                 ? number
                 : throw Wrong(names, Text(names), $"1 to {max}");
 
-        CommandException Wrong(string[] names, string value, string allowed) => new($"{path}: {names[0]} is '{value}'; allowed: {allowed}.");
+        CommandException Wrong(string[] names, string value, string allowed) =>
+            new($"{path}: {names[0]} is '{value}'; allowed: {allowed}.");
     }
 
     /// <exception cref="CommandException">Two would listen on one port.</exception>
@@ -51,6 +68,8 @@ internal sealed record SequencerConfig(IPAddress Host, int SequencerPort, int St
         var last = StartPort + Servers - 1;
         return last <= IPEndPoint.MaxPort && (SequencerPort < StartPort || SequencerPort > last)
             ? this
-            : throw new CommandException($"{Servers} servers listen on the ports from {StartPort} to {last}, which must end at {IPEndPoint.MaxPort} and leave out the sequencer's, {SequencerPort}.");
+            : throw new CommandException(
+                $"{Servers} servers listen on the ports from {StartPort} to {last}, which must end at {IPEndPoint.MaxPort} and leave out the sequencer's, {SequencerPort}."
+            );
     }
 }

@@ -17,40 +17,101 @@ internal static class ClientCommands
     private static readonly string AskEvent = $"Enter event type ({List(Games.Events)}):";
 
     /// <summary><c>ordo olympics client</c>.</summary>
-    public static Verb CreateClient() => Create("client", "Shows scores and medals.", "dispatcher", [], (client, parsed, stop) => Task.WhenAny(
-        PullAsync(client, parsed, stop),
-        ChooseAsync(
-            parsed,
-            stop,
-            ("getMedalTally", () => ShowAsync(client, parsed, AskTeam, "getMedalTally", "Medals and Timestamps:", "medals", " =  ", stop)),
-            ("getScore", () => ShowAsync(client, parsed, AskEvent, "getScore", "Score:", "scores", " : ", stop)))).Unwrap(),
-        (client, _, stop) => [("getScore", () => client.AskAsync(true, stop, "getScore", "Luge")), ("getMedalTally", () => client.AskAsync(true, stop, "getMedalTally", "Gaul"))]);
+    public static Verb CreateClient() =>
+        Create(
+            "client",
+            "Shows scores and medals.",
+            "dispatcher",
+            [],
+            (client, parsed, stop) =>
+                Task.WhenAny(
+                        PullAsync(client, parsed, stop),
+                        ChooseAsync(
+                            parsed,
+                            stop,
+                            ("getMedalTally", () =>
+                                ShowAsync(
+                                    client,
+                                    parsed,
+                                    AskTeam,
+                                    "getMedalTally",
+                                    "Medals and Timestamps:",
+                                    "medals",
+                                    " =  ",
+                                    stop
+                                )
+                            ),
+                            ("getScore", () =>
+                                ShowAsync(client, parsed, AskEvent, "getScore", "Score:", "scores", " : ", stop)
+                            )
+                        )
+                    )
+                    .Unwrap(),
+            (client, _, stop) =>
+                [
+                    ("getScore", () => client.AskAsync(true, stop, "getScore", "Luge")),
+                    ("getMedalTally", () => client.AskAsync(true, stop, "getMedalTally", "Gaul")),
+                ]
+        );
 
     /// <summary><c>ordo olympics cacofonix</c>.</summary>
     public static Verb CreateCacofonix()
     {
         var delay = VerbOptions.Seconds("--request_delay", "How long to wait between two of --num_requests.", 0, 3600);
-        return Create("cacofonix", "Sets scores, and counts medals.", "server", [delay], (client, parsed, stop) => ChooseAsync(
-            parsed,
-            stop,
-            ("setScore", async () =>
-            {
-                var game = await AskAsync(parsed, AskEvent, stop);
-                var rome = await AskAsync(parsed, "Enter score of Rome:", stop);
-                await TellAsync(client.AskAsync(true, stop, "setScore", game, rome, await AskAsync(parsed, "Enter score of Gaul:", stop), GamesOptions.Secret), parsed);
-            }
-        ),
-            ("incrementMedalTally", async () =>
-            {
-                var team = await AskAsync(parsed, AskTeam, stop);
-                await TellAsync(client.AskAsync(false, stop, "incrementMedalTally", team, await AskAsync(parsed, $"Enter medal type ({List(Games.Medals)}):", stop), GamesOptions.Secret), parsed);
-            }
-        )),
+        return Create(
+            "cacofonix",
+            "Sets scores, and counts medals.",
+            "server",
+            [delay],
+            (client, parsed, stop) => ChooseAsync(parsed, stop, ("setScore", async () =>
+                    {
+                        var game = await AskAsync(parsed, AskEvent, stop);
+                        var rome = await AskAsync(parsed, "Enter score of Rome:", stop);
+                        await TellAsync(
+                            client.AskAsync(
+                                true,
+                                stop,
+                                "setScore",
+                                game,
+                                rome,
+                                await AskAsync(parsed, "Enter score of Gaul:", stop),
+                                GamesOptions.Secret
+                            ),
+                            parsed
+                        );
+                    }), ("incrementMedalTally", async () =>
+                    {
+                        var team = await AskAsync(parsed, AskTeam, stop);
+                        await TellAsync(
+                            client.AskAsync(
+                                false,
+                                stop,
+                                "incrementMedalTally",
+                                team,
+                                await AskAsync(parsed, $"Enter medal type ({List(Games.Medals)}):", stop),
+                                GamesOptions.Secret
+                            ),
+                            parsed
+                        );
+                    })),
             (client, parsed, stop) =>
-            [
-                ("setScore", () => WaitAsync(client.AskAsync(true, stop, "setScore", "Luge", "1", "1", GamesOptions.Secret), parsed.GetValue(delay), stop)),
-                ("incrementMedalTally", () => WaitAsync(client.AskAsync(false, stop, "incrementMedalTally", "Gaul", "Gold", GamesOptions.Secret), parsed.GetValue(delay), stop)),
-            ]);
+                [
+                    ("setScore", () =>
+                        WaitAsync(
+                            client.AskAsync(true, stop, "setScore", "Luge", "1", "1", GamesOptions.Secret),
+                            parsed.GetValue(delay),
+                            stop
+                        )
+                    ),
+                    ("incrementMedalTally", () =>
+                        WaitAsync(
+                            client.AskAsync(false, stop, "incrementMedalTally", "Gaul", "Gold", GamesOptions.Secret),
+                            parsed.GetValue(delay),
+                            stop
+                        )
+                    ),
+                ]
+        );
     }
 
     private static Verb Create(
@@ -59,47 +120,85 @@ internal static class ClientCommands
         string dispatcher,
         Option[] more,
         Func<GamesClient, ParseResult, CancellationToken, Task> run,
-        Func<GamesClient, ParseResult, CancellationToken, (string Name, Func<Task<JsonObject?>> Ask)[]> measured)
+        Func<GamesClient, ParseResult, CancellationToken, (string Name, Func<Task<JsonObject?>> Ask)[]> measured
+    )
     {
-        var host = new Option<string>($"--{dispatcher}_ip_addr") { Description = "Where the dispatcher is.", HelpName = "IP", DefaultValueFactory = _ => "127.0.0.1" };
-        var port = VerbOptions.Number($"--{dispatcher}_port", "Its port; 9000 when it is not given.", 1, HostAndPort.MaxPort);
-        var requests = VerbOptions.Number("--num_requests", "Ask so often without a menu, and tell how long each takes.", 1, int.MaxValue);
-        var verb = new Verb(name, description, $"ordo {SystemVerb.Name} {name}", $"ordo {SystemVerb.Name} {name} --num_requests 1000") { host, port, requests };
-        more.ToList().ForEach(verb.Add);
-        verb.SetServer(async (parsed, stop) =>
+        var host = new Option<string>($"--{dispatcher}_ip_addr")
         {
-            await using var client = new GamesClient($"{parsed.GetValue(host)}:{parsed.GetValue(port) ?? 9000}", parsed.InvocationConfiguration.Output);
-            if (parsed.GetValue(requests) is not { } count)
+            Description = "Where the dispatcher is.",
+            HelpName = "IP",
+            DefaultValueFactory = _ => "127.0.0.1",
+        };
+        var port = VerbOptions.Number(
+            $"--{dispatcher}_port",
+            "Its port; 9000 when it is not given.",
+            1,
+            HostAndPort.MaxPort
+        );
+        var requests = VerbOptions.Number(
+            "--num_requests",
+            "Ask so often without a menu, and tell how long each takes.",
+            1,
+            int.MaxValue
+        );
+        var verb = new Verb(
+            name,
+            description,
+            $"ordo {SystemVerb.Name} {name}",
+            $"ordo {SystemVerb.Name} {name} --num_requests 1000"
+        )
+        {
+            host,
+            port,
+            requests,
+        };
+        more.ToList().ForEach(verb.Add);
+        verb.SetServer(
+            async (parsed, stop) =>
             {
-                await run(client, parsed, stop);
-                return;
-            }
-
-            foreach (var (request, ask) in measured(client, parsed, stop))
-            {
-                var start = Stopwatch.GetTimestamp();
-                var failures = new List<string>();
-                for (var number = 0; number < count; number++)
+                await using var client = new GamesClient(
+                    $"{parsed.GetValue(host)}:{parsed.GetValue(port) ?? 9000}",
+                    parsed.InvocationConfiguration.Output
+                );
+                if (parsed.GetValue(requests) is not { } count)
                 {
-                    if (await ask() is var answer && $"{answer?["response"]}" != "success")
+                    await run(client, parsed, stop);
+                    return;
+                }
+
+                foreach (var (request, ask) in measured(client, parsed, stop))
+                {
+                    var start = Stopwatch.GetTimestamp();
+                    var failures = new List<string>();
+                    for (var number = 0; number < count; number++)
                     {
-                        failures.Add($"{answer?["message"] ?? "no answer came"}");
+                        if (await ask() is var answer && $"{answer?["response"]}" != "success")
+                        {
+                            failures.Add($"{answer?["message"] ?? "no answer came"}");
+                        }
                     }
-                }
 
-                foreach (var (reason, times) in failures.CountBy(reason => reason))
-                {
-                    ErrorLine.Tell($"{times} of {count} {request} requests failed: {reason}.");
-                }
+                    foreach (var (reason, times) in failures.CountBy(reason => reason))
+                    {
+                        ErrorLine.Tell($"{times} of {count} {request} requests failed: {reason}.");
+                    }
 
-                await SayAsync(parsed, $"Time taken to perform each {request} request: {(Stopwatch.GetElapsedTime(start).TotalSeconds / count).ToString("F6", CultureInfo.InvariantCulture)}");
+                    await SayAsync(
+                        parsed,
+                        $"Time taken to perform each {request} request: {(Stopwatch.GetElapsedTime(start).TotalSeconds / count).ToString("F6", CultureInfo.InvariantCulture)}"
+                    );
+                }
             }
-        });
+        );
         return verb;
     }
 
     /// <summary>Offers two choices until the input ends.</summary>
-    private static async Task ChooseAsync(ParseResult parsed, CancellationToken stop, params (string Name, Func<Task> Run)[] choices)
+    private static async Task ChooseAsync(
+        ParseResult parsed,
+        CancellationToken stop,
+        params (string Name, Func<Task> Run)[] choices
+    )
     {
         try
         {
@@ -113,7 +212,14 @@ internal static class ClientCommands
                 }
 
                 var chosen = await AskAsync(parsed, "Enter Choice (1 or 2):", stop);
-                await (chosen switch { "1" => choices[0].Run(), "2" => choices[1].Run(), _ => SayAsync(parsed, $"'{chosen}' is neither 1 nor 2.") });
+                await (
+                    chosen switch
+                    {
+                        "1" => choices[0].Run(),
+                        "2" => choices[1].Run(),
+                        _ => SayAsync(parsed, $"'{chosen}' is neither 1 nor 2."),
+                    }
+                );
             }
         }
         catch (EndOfStreamException)
@@ -127,7 +233,11 @@ internal static class ClientCommands
         using var next = new PeriodicTimer(PullEvery);
         while (await next.WaitForNextTickAsync(stop))
         {
-            (string Request, string Of, string What)[] all = [.. Games.Teams.Select(team => ("getMedalTally", team, "Medal Tally")), .. Games.Events.Select(game => ("getScore", game, "Score"))];
+            (string Request, string Of, string What)[] all =
+            [
+                .. Games.Teams.Select(team => ("getMedalTally", team, "Medal Tally")),
+                .. Games.Events.Select(game => ("getScore", game, "Score")),
+            ];
             foreach (var (request, of, what) in all)
             {
                 await SayAsync(parsed, $"Getting {what} for {of}");
@@ -136,7 +246,16 @@ internal static class ClientCommands
         }
     }
 
-    private static async Task ShowAsync(GamesClient client, ParseResult parsed, string question, string request, string title, string name, string between, CancellationToken stop)
+    private static async Task ShowAsync(
+        GamesClient client,
+        ParseResult parsed,
+        string question,
+        string request,
+        string title,
+        string name,
+        string between,
+        CancellationToken stop
+    )
     {
         var answer = await client.AskAsync(true, stop, request, await AskAsync(parsed, question, stop));
         if (answer?[name] is not JsonObject values)
@@ -150,16 +269,25 @@ internal static class ClientCommands
         {
             var seconds = double.Parse($"{answer["time"]![column]}", CultureInfo.InvariantCulture);
             var time = DateTimeOffset.UnixEpoch.AddSeconds(seconds).LocalDateTime;
-            await SayAsync(parsed, string.Create(CultureInfo.InvariantCulture, $"{column}{between}{value} last updated at {time:ddd MMM} {time.Day,2} {time:HH:mm:ss yyyy}"));
+            await SayAsync(
+                parsed,
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{column}{between}{value} last updated at {time:ddd MMM} {time.Day, 2} {time:HH:mm:ss yyyy}"
+                )
+            );
         }
     }
 
     private static async Task TellAsync(Task<JsonObject?> asked, ParseResult parsed)
     {
         var answer = await asked;
-        await SayAsync(parsed, answer is null ? "No answer came, and it may have been done: look before you do it again."
-            : $"{answer["response"]}" == "success" ? "Operation Successful"
-            : $"{answer["message"]}");
+        await SayAsync(
+            parsed,
+            answer is null ? "No answer came, and it may have been done: look before you do it again."
+                : $"{answer["response"]}" == "success" ? "Operation Successful"
+                : $"{answer["message"]}"
+        );
     }
 
     private static async Task<JsonObject?> WaitAsync(Task<JsonObject?> asked, TimeSpan? delay, CancellationToken stop)
@@ -175,7 +303,9 @@ internal static class ClientCommands
         return (await Task.Run(Console.In.ReadLine, stop).WaitAsync(stop))?.Trim() ?? throw new EndOfStreamException();
     }
 
-    private static Task SayAsync(ParseResult parsed, string line) => parsed.InvocationConfiguration.Output.WriteLineAsync(line);
+    private static Task SayAsync(ParseResult parsed, string line) =>
+        parsed.InvocationConfiguration.Output.WriteLineAsync(line);
 
-    private static string List(IEnumerable<string> names) => $"[{string.Join(", ", names.Select(name => $"'{name}'"))}]";
+    private static string List(IEnumerable<string> names) =>
+        $"[{string.Join(", ", names.Select(name => $"'{name}'"))}]";
 }

@@ -13,9 +13,15 @@ namespace Ordo.Olympics.Commands;
 /// <summary>What a tier does.</summary>
 /// <param name="EachSecond">As long as the cluster answers.</param>
 /// <param name="Besides">What goes on until the server is told to stop.</param>
-internal sealed record Work(RequestDelegate Answer, Func<CancellationToken, Task> EachSecond, params IReadOnlyList<Func<CancellationToken, Task>> Besides);
+internal sealed record Work(
+    RequestDelegate Answer,
+    Func<CancellationToken, Task> EachSecond,
+    params IReadOnlyList<Func<CancellationToken, Task>> Besides
+);
 
-/// <summary>What every server of the games stands on: the cluster, the list of all servers, its clock and its port.</summary>
+/// <summary>
+/// What every server of the games stands on: the cluster, the list of all servers, its clock and its port.
+/// </summary>
 internal sealed class GamesServer : IAsyncDisposable
 {
     private readonly IOrdoClient _cluster;
@@ -25,7 +31,15 @@ internal sealed class GamesServer : IAsyncDisposable
     private GamesServer(IOrdoClient cluster, Tier tier, Action<string> print)
     {
         (_cluster, _tier) = (cluster, tier);
-        Clock = new GamesClock(TimeProvider.System, tier switch { Tier.FrontEnd => Random.Shared.Next(1, 100), Tier.Database => Random.Shared.Next(1, 10), _ => 0 });
+        Clock = new GamesClock(
+            TimeProvider.System,
+            tier switch
+            {
+                Tier.FrontEnd => Random.Shared.Next(1, 100),
+                Tier.Database => Random.Shared.Next(1, 10),
+                _ => 0,
+            }
+        );
         Peers = new Peers(tier == Tier.Dispatcher ? 0.3 : 1); // Whoever asks the dispatcher waits no longer than a second.
         Print = print;
     }
@@ -36,7 +50,16 @@ internal sealed class GamesServer : IAsyncDisposable
     public Action<string> Print { get; }
 
     /// <summary>Runs a server until told to stop.</summary>
-    public static async Task RunAsync(GamesOptions options, ParseResult parsed, Tier tier, IPEndPoint address, int number, string greeting, Func<GamesServer, CancellationToken, Task<Work>> create, CancellationToken stop)
+    public static async Task RunAsync(
+        GamesOptions options,
+        ParseResult parsed,
+        Tier tier,
+        IPEndPoint address,
+        int number,
+        string greeting,
+        Func<GamesServer, CancellationToken, Task<Work>> create,
+        CancellationToken stop
+    )
     {
         await using var printer = new LinePrinter(parsed.InvocationConfiguration.Output);
         await using var cluster = await options.OpenAsync(parsed, address, stop);
@@ -44,10 +67,14 @@ internal sealed class GamesServer : IAsyncDisposable
             async end =>
             {
                 await using var server = new GamesServer(cluster.Client, tier, printer.Print);
-                server.Registry = new Registry(await server.JoinAsync<SharedServers>("olympics-servers", end), new ServerEntry($"{address}", tier, Random.Shared.NextInt64(), server.Clock.Offset, number));
+                server.Registry = new Registry(
+                    await server.JoinAsync<SharedServers>("olympics-servers", end),
+                    new ServerEntry($"{address}", tier, Random.Shared.NextInt64(), server.Clock.Offset, number)
+                );
                 await server.ServeAsync(address, greeting, await create(server, end), end);
             },
-            stop);
+            stop
+        );
     }
 
     /// <summary>Loads a state as soon as a majority is there.</summary>
@@ -81,7 +108,7 @@ internal sealed class GamesServer : IAsyncDisposable
     /// <summary>Does it again, and after a while, when the cluster has not answered or a disk is full.</summary>
     private static async Task KeepAsync(Func<CancellationToken, Task> work, CancellationToken stop)
     {
-        for (var told = ""; ;)
+        for (var told = ""; ; )
         {
             try
             {
@@ -106,11 +133,14 @@ internal sealed class GamesServer : IAsyncDisposable
         ports.Map(app => app.UseWebSockets().Run(work.Answer));
         await ports.StartAsync(stop);
         Print($"{greeting} {address.Address} {address.Port}");
-        Print($"Running {_tier switch { Tier.FrontEnd => "Front End", Tier.Database => "Database Server", _ => "Dispatcher" }} HTTP Server");
+        Print(
+            $"Running {_tier switch { Tier.FrontEnd => "Front End", Tier.Database => "Database Server", _ => "Dispatcher" }} HTTP Server"
+        );
         Print($"Initial Offset of {address} is {Clock.Offset}");
         try
         {
-            Func<CancellationToken, Task> register = token => Registry.RunAsync(() => Clock.Offset, work.EachSecond, token);
+            Func<CancellationToken, Task> register = token =>
+                Registry.RunAsync(() => Clock.Offset, work.EachSecond, token);
             await await Task.WhenAny(work.Besides.Append(register).Select(each => KeepAsync(each, stop)));
         }
         finally

@@ -26,14 +26,18 @@ internal sealed class GamesClient(string dispatcher, TextWriter output) : IAsync
         {
             if (tries == Patience)
             {
-                ErrorLine.Tell($"no dispatcher with a front-end answers at {dispatcher}; 'ordo {SystemVerb.Name} up' starts both. It tries on.");
+                ErrorLine.Tell(
+                    $"no dispatcher with a front-end answers at {dispatcher}; 'ordo {SystemVerb.Name} up' starts both. It tries on."
+                );
             }
 
             if (await GetServerAsync(stop) is not { } server)
             {
                 await Task.Delay(TryAgainAfter, stop);
             }
-            else if (await _peers.AskAsync(server, string.Join('/', words.Select(Uri.EscapeDataString)), stop) is { } answer)
+            else if (
+                await _peers.AskAsync(server, string.Join('/', words.Select(Uri.EscapeDataString)), stop) is { } answer
+            )
             {
                 return answer;
             }
@@ -60,7 +64,9 @@ internal sealed class GamesClient(string dispatcher, TextWriter output) : IAsync
         _gate.Dispose();
     }
 
-    /// <summary>The front-end to ask; now and then another one, so that a server that comes back has clients again.</summary>
+    /// <summary>
+    /// The front-end to ask; now and then another one, so that a server that comes back has clients again.
+    /// </summary>
     private async Task<string?> GetServerAsync(CancellationToken stop)
     {
         await _gate.WaitAsync(stop);
@@ -72,7 +78,11 @@ internal sealed class GamesClient(string dispatcher, TextWriter output) : IAsync
                 return before;
             }
 
-            await (before is null ? SayOnceAsync("Getting server") : _peers.AskAsync(dispatcher, $"releaseServer/{before}", stop));
+            await (
+                before is null
+                    ? SayOnceAsync("Getting server")
+                    : _peers.AskAsync(dispatcher, $"releaseServer/{before}", stop)
+            );
             _led = Stopwatch.GetTimestamp();
             _server = (string?)(await _peers.AskAsync(dispatcher, "getServer", stop))?["server"] ?? before;
             await (_server == before ? Task.CompletedTask : SayOnceAsync($"Server Address obtained {_server}"));

@@ -15,7 +15,11 @@ internal sealed class GamesClock(TimeProvider time, double offset)
     public double Offset => Volatile.Read(ref _offset);
 
     /// <summary>Unix seconds with six decimals.</summary>
-    public string Now => ((time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalSeconds + Offset).ToString("F6", CultureInfo.InvariantCulture);
+    public string Now =>
+        ((time.GetUtcNow() - DateTimeOffset.UnixEpoch).TotalSeconds + Offset).ToString(
+            "F6",
+            CultureInfo.InvariantCulture
+        );
 
     /// <summary>How far it is from the leader's.</summary>
     public double Report(double leader)

@@ -11,7 +11,9 @@ namespace Ordo.Olympics.Faces;
 /// <param name="words">What stood behind its name.</param>
 internal delegate ValueTask<JsonObject> Method(string[] words);
 
-/// <summary>Requests as <c>GET /method/word/…</c>, answered with JSON and status 200 whatever they are (specs/s10 §3).</summary>
+/// <summary>
+/// Requests as <c>GET /method/word/…</c>, answered with JSON and status 200 whatever they are (specs/s10 §3).
+/// </summary>
 /// <param name="methods">Each by its name and the number of words that it takes.</param>
 internal sealed class GetInterface(IReadOnlyDictionary<(string Name, int Words), Method> methods)
 {
@@ -19,7 +21,10 @@ internal sealed class GetInterface(IReadOnlyDictionary<(string Name, int Words),
     public const int Any = -1;
 
     /// <summary>Names stay as they are: the header below keeps browsers from reading an answer as a page.</summary>
-    private static readonly JsonSerializerOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions Plain = new()
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
 
     private int _open;
 
@@ -47,10 +52,15 @@ internal sealed class GetInterface(IReadOnlyDictionary<(string Name, int Words),
     private async Task<JsonObject> AnswerAsync(string path)
     {
         // A slash stays encoded in a path; and clients name servers with and without the scheme.
-        var words = path.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase).Replace("http://", "", StringComparison.Ordinal).Trim('/').Split('/');
+        var words = path.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase)
+            .Replace("http://", "", StringComparison.Ordinal)
+            .Trim('/')
+            .Split('/');
         try
         {
-            var method = methods.GetValueOrDefault((words[0], words.Length - 1)) ?? methods.GetValueOrDefault((words[0], Any)) ?? throw new RequestException($"Invalid Request '{path}'");
+            var method = methods.GetValueOrDefault((words[0], words.Length - 1))
+                ?? methods.GetValueOrDefault((words[0], Any))
+                ?? throw new RequestException($"Invalid Request '{path}'");
             var answer = await method(words[1..]);
             answer.Insert(0, "response", "success");
             return answer;

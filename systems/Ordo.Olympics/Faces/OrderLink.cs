@@ -5,13 +5,17 @@ using System.Threading.Channels;
 
 namespace Ordo.Olympics.Faces;
 
-/// <summary>One ordered connection to another front-end. Once broken it stays so: the other one is taken for dead.</summary>
+/// <summary>
+/// One ordered connection to another front-end. Once broken it stays so: the other one is taken for dead.
+/// </summary>
 internal sealed class OrderLink : IDisposable
 {
     private const int MostBytes = 16 << 20; // Far above what gathers in the second after which a silent front-end is out.
     private static readonly TimeSpan SilentFor = TimeSpan.FromSeconds(1);
 
-    private readonly Channel<byte[]> _frames = Channel.CreateUnbounded<byte[]>(new UnboundedChannelOptions { SingleReader = true });
+    private readonly Channel<byte[]> _frames = Channel.CreateUnbounded<byte[]>(
+        new UnboundedChannelOptions { SingleReader = true }
+    );
     private readonly CancellationTokenSource _stop;
     private volatile bool _isBroken;
 
@@ -32,7 +36,10 @@ internal sealed class OrderLink : IDisposable
     }
 
     /// <summary>Gives what the other side sends until the connection ends.</summary>
-    public static async IAsyncEnumerable<List<OrderFrame>> ReadAsync(WebSocket socket, [EnumeratorCancellation] CancellationToken stop)
+    public static async IAsyncEnumerable<List<OrderFrame>> ReadAsync(
+        WebSocket socket,
+        [EnumeratorCancellation] CancellationToken stop
+    )
     {
         var buffer = new MemoryStream();
         var part = new byte[16 * 1024];
@@ -56,7 +63,9 @@ internal sealed class OrderLink : IDisposable
             buffer.Write(part, 0, received.Count);
             if (received.EndOfMessage)
             {
-                yield return JsonSerializer.Deserialize<List<OrderFrame>>(buffer.GetBuffer().AsSpan(0, (int)buffer.Length)) ?? [];
+                yield return JsonSerializer.Deserialize<List<OrderFrame>>(
+                    buffer.GetBuffer().AsSpan(0, (int)buffer.Length)
+                ) ?? [];
                 buffer.SetLength(0);
             }
         }

@@ -11,7 +11,9 @@ namespace Ordo.Olympics.Faces;
 internal sealed record OrderFrame(long View, OrderMessage Message);
 
 /// <summary>Owns a front-end's <see cref="RequestOrder"/>: one loop takes all that happens to it.</summary>
-/// <param name="followsCluster">Whether the raffle goes by the order of the cluster's log, and not by that of the front-ends.</param>
+/// <param name="followsCluster">
+/// Whether the raffle goes by the order of the cluster's log, and not by that of the front-ends.
+/// </param>
 internal sealed class OrderLoop(int place, string address, IReplica<SharedGroup> group, bool followsCluster = false)
 {
     /// <summary>No answer waits for the order, so that many requests travel and are acknowledged together.</summary>
@@ -20,7 +22,9 @@ internal sealed class OrderLoop(int place, string address, IReplica<SharedGroup>
     /// <summary>Each of these costs every server a write to its disk.</summary>
     private static readonly TimeSpan CountEvery = TimeSpan.FromMilliseconds(100);
 
-    private readonly Channel<Action<RequestOrder>> _inbox = Channel.CreateUnbounded<Action<RequestOrder>>(new UnboundedChannelOptions { SingleReader = true });
+    private readonly Channel<Action<RequestOrder>> _inbox = Channel.CreateUnbounded<Action<RequestOrder>>(
+        new UnboundedChannelOptions { SingleReader = true }
+    );
     private readonly Dictionary<long, OrderLink> _links = [];
     private int _taken; // Not yet known to the other front-ends,
     private int _counted; // and not yet to the cluster's log.
@@ -32,10 +36,14 @@ internal sealed class OrderLoop(int place, string address, IReplica<SharedGroup>
     public Raffle? Raffle { get; private set; }
 
     /// <summary>The order of the cluster's log, and the winners so far.</summary>
-    public (Raffle Taken, IReadOnlyList<string> Winners) Log => group.Read(state => (state.Taken, state.Winners.ToList()));
+    public (Raffle Taken, IReadOnlyList<string> Winners) Log =>
+        group.Read(state => (state.Taken, state.Winners.ToList()));
 
     /// <summary>The front-ends that live: one that died is out as soon as its connection ends.</summary>
-    public IReadOnlyList<string> FrontEnds => group.Read(state => state.Living.OrderBy(living => living.Key).Select(living => state.Addresses[living.Value]).ToList());
+    public IReadOnlyList<string> FrontEnds =>
+        group.Read(state =>
+            state.Living.OrderBy(living => living.Key).Select(living => state.Addresses[living.Value]).ToList()
+        );
 
     /// <summary>Orders a request; its client does not wait for that.</summary>
     public void Take()
@@ -72,7 +80,15 @@ internal sealed class OrderLoop(int place, string address, IReplica<SharedGroup>
     public async Task ListenAsync(HttpContext context)
     {
         // Only a page in a browser names its origin, and no page has anything to say here.
-        if (context.Request.Headers.Origin.Count > 0 || !long.TryParse(context.Request.Path.Value!.Split('/')[^1], NumberStyles.None, CultureInfo.InvariantCulture, out var from))
+        if (
+            context.Request.Headers.Origin.Count > 0
+            || !long.TryParse(
+                context.Request.Path.Value!.Split('/')[^1],
+                NumberStyles.None,
+                CultureInfo.InvariantCulture,
+                out var from
+            )
+        )
         {
             context.Response.StatusCode = StatusCodes.Status404NotFound;
             return;
@@ -85,7 +101,9 @@ internal sealed class OrderLoop(int place, string address, IReplica<SharedGroup>
         }
     }
 
-    /// <summary>Tells the cluster how many requests came, until told to stop: their order there is that of these words.</summary>
+    /// <summary>
+    /// Tells the cluster how many requests came, until told to stop: their order there is that of these words.
+    /// </summary>
     /// <exception cref="OrdoException">It does not answer in time.</exception>
     public async Task CountAsync(CancellationToken stop)
     {
@@ -107,7 +125,9 @@ internal sealed class OrderLoop(int place, string address, IReplica<SharedGroup>
         }
     }
 
-    /// <summary>Takes part until told to stop, or until the others take this front-end for dead: then it is to come again.</summary>
+    /// <summary>
+    /// Takes part until told to stop, or until the others take this front-end for dead: then it is to come again.
+    /// </summary>
     public async Task RunAsync(CancellationToken stop)
     {
         try
@@ -159,7 +179,9 @@ internal sealed class OrderLoop(int place, string address, IReplica<SharedGroup>
             order.Acknowledge();
             if (order.Outbox.Count > 0)
             {
-                var frame = JsonSerializer.SerializeToUtf8Bytes(order.Outbox.Select(message => new OrderFrame(message.View, message.Message)));
+                var frame = JsonSerializer.SerializeToUtf8Bytes(
+                    order.Outbox.Select(message => new OrderFrame(message.View, message.Message))
+                );
                 _links.Values.ToList().ForEach(link => link.Send(frame));
                 order.Outbox.Clear();
             }
@@ -189,7 +211,9 @@ internal sealed class OrderLoop(int place, string address, IReplica<SharedGroup>
         }
     }
 
-    /// <summary>Tells the group, which has changed here then; false without a majority: it is told again later.</summary>
+    /// <summary>
+    /// Tells the group, which has changed here then; false without a majority: it is told again later.
+    /// </summary>
     private async Task<bool> TellAsync(GroupChange? change, CancellationToken stop)
     {
         try

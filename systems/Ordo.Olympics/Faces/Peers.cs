@@ -7,7 +7,11 @@ namespace Ordo.Olympics.Faces;
 /// <param name="seconds">How long an answer may take.</param>
 internal sealed class Peers(double seconds = 1) : IDisposable
 {
-    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = TimeSpan.FromSeconds(seconds), MaxResponseContentBufferSize = 1 << 20 };
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false })
+    {
+        Timeout = TimeSpan.FromSeconds(seconds),
+        MaxResponseContentBufferSize = 1 << 20,
+    };
 
     /// <summary>Asks a server; null when it does not answer in time.</summary>
     /// <param name="request">The method and its words, with slashes between them.</param>
@@ -24,7 +28,8 @@ internal sealed class Peers(double seconds = 1) : IDisposable
     }
 
     /// <summary>Tells a client something; false when it does not take it in time.</summary>
-    public async Task<bool> TellAsync(string client, string request, CancellationToken stop) => await GetAsync(client, request, stop) is not null;
+    public async Task<bool> TellAsync(string client, string request, CancellationToken stop) =>
+        await GetAsync(client, request, stop) is not null;
 
     public void Dispose() => _http.Dispose();
 
@@ -35,7 +40,10 @@ internal sealed class Peers(double seconds = 1) : IDisposable
             using var answer = await _http.GetAsync(new Uri($"http://{server}/{request}"), stop);
             return await answer.Content.ReadAsStringAsync(stop);
         }
-        catch (Exception failure) when (failure is HttpRequestException || (failure is OperationCanceledException && !stop.IsCancellationRequested))
+        catch (Exception failure)
+            when (failure is HttpRequestException
+                || (failure is OperationCanceledException && !stop.IsCancellationRequested)
+            )
         {
             return null;
         }

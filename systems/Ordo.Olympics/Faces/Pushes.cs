@@ -4,9 +4,16 @@ using Ordo.Olympics.Scores;
 
 namespace Ordo.Olympics.Faces;
 
-/// <summary>Tells push clients each new score of their events (specs/s10 §4). The first living front-end does it for a dead one.</summary>
+/// <summary>
+/// Tells push clients each new score of their events (specs/s10 §4). The first living front-end does it for a dead one.
+/// </summary>
 /// <param name="frontEnds">Those that live.</param>
-internal sealed class Pushes(Registry registry, IReplica<Scoreboard> board, Func<IReadOnlyList<string>> frontEnds, Peers peers)
+internal sealed class Pushes(
+    Registry registry,
+    IReplica<Scoreboard> board,
+    Func<IReadOnlyList<string>> frontEnds,
+    Peers peers
+)
 {
     private const int MostTries = 10; // Then a client is gone.
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
@@ -17,8 +24,9 @@ internal sealed class Pushes(Registry registry, IReplica<Scoreboard> board, Func
     /// <summary>Tells a client of the scores from now on.</summary>
     /// <exception cref="RequestException">There are too many.</exception>
     public async Task AddAsync(string client, string game) =>
-        _ = await registry.SubmitAsync(new ServerChange.Listen(client, game, new Listener(registry.Self, board.Read(state => state.Sets))))
-            ?? throw new RequestException($"Too many clients listen to {game}");
+        _ = await registry.SubmitAsync(
+            new ServerChange.Listen(client, game, new Listener(registry.Self, board.Read(state => state.Sets)))
+        ) ?? throw new RequestException($"Too many clients listen to {game}");
 
     /// <summary>Runs until told to stop.</summary>
     public async Task RunAsync(CancellationToken stop)
@@ -30,14 +38,22 @@ internal sealed class Pushes(Registry registry, IReplica<Scoreboard> board, Func
         }
     }
 
-    /// <summary>Begins to tell whoever is free and lacks some. Who is slow misses what is older than the latest scores.</summary>
+    /// <summary>
+    /// Begins to tell whoever is free and lacks some. Who is slow misses what is older than the latest scores.
+    /// </summary>
     private void Look(CancellationToken stop)
     {
         var living = frontEnds();
         var first = living is [var any, ..] ? any : null;
-        var mine = registry.Read(all => all.Listeners
-            .SelectMany(game => game.Value.Where(client => (living.Contains(client.Value.FrontEnd) ? client.Value.FrontEnd : first) == registry.Self).Select(client => (client.Key, Event: game.Key, By: client.Value)))
-            .ToDictionary(client => (client.Key, client.Event), client => client.By));
+        var mine = registry.Read(all =>
+            all.Listeners.SelectMany(game =>
+                    game.Value.Where(client =>
+                            (living.Contains(client.Value.FrontEnd) ? client.Value.FrontEnd : first) == registry.Self
+                        )
+                        .Select(client => (client.Key, Event: game.Key, By: client.Value))
+                )
+                .ToDictionary(client => (client.Key, client.Event), client => client.By)
+        );
         _clients.Keys.Except(mine.Keys).ToList().ForEach(gone => _clients.Remove(gone));
         if (mine.Count == 0)
         {
@@ -49,7 +65,10 @@ internal sealed class Pushes(Registry registry, IReplica<Scoreboard> board, Func
         foreach (var ((client, game), by) in mine)
         {
             // Nobody knows what the client of a dead front-end has heard: it gets the last score once more.
-            var since = by.FrontEnd == registry.Self ? by.Since : Math.Max(by.Since, before + latest.FindLastIndex(change => change.Row == game));
+            var since =
+                by.FrontEnd == registry.Self
+                    ? by.Since
+                    : Math.Max(by.Since, before + latest.FindLastIndex(change => change.Row == game));
             var (told, telling) = _clients.GetValueOrDefault((client, game), (since, Task.CompletedTask));
             if (telling.IsCompleted)
             {
@@ -65,7 +84,13 @@ internal sealed class Pushes(Registry registry, IReplica<Scoreboard> board, Func
         {
             var (rome, gaul) = (change.Marks["Rome"], change.Marks["Gaul"]);
             var tries = 0;
-            while (!await peers.TellAsync(client, $"pushUpdate/{Uri.EscapeDataString(game)}/{rome.Value}/{gaul.Value}/{rome.Time}", stop))
+            while (
+                !await peers.TellAsync(
+                    client,
+                    $"pushUpdate/{Uri.EscapeDataString(game)}/{rome.Value}/{gaul.Value}/{rome.Time}",
+                    stop
+                )
+            )
             {
                 if (++tries == MostTries)
                 {

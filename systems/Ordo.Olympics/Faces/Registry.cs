@@ -28,7 +28,9 @@ internal sealed class Registry(IReplica<SharedServers> servers, ServerEntry self
 
     /// <summary>Takes part until told to stop.</summary>
     /// <param name="offset">How far the clock is from the system's now.</param>
-    /// <param name="then">What there is to do in every second in which the cluster answers: then nothing older is known here.</param>
+    /// <param name="then">
+    /// What there is to do in every second in which the cluster answers: then nothing older is known here.
+    /// </param>
     /// <exception cref="OrdoException">The cluster does not answer in time.</exception>
     public async Task RunAsync(Func<double> offset, Func<CancellationToken, Task> then, CancellationToken stop)
     {
@@ -48,7 +50,6 @@ internal sealed class Registry(IReplica<SharedServers> servers, ServerEntry self
                 await doing;
                 doing = then(stop); // Others that hang hold up no word that this server is there.
             }
-        }
-        while (await seconds.WaitForNextTickAsync(stop));
+        } while (await seconds.WaitForNextTickAsync(stop));
     }
 }

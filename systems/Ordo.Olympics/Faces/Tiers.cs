@@ -10,55 +10,80 @@ namespace Ordo.Olympics.Faces;
 internal static class Tiers
 {
     /// <summary>A front-end (specs/s10 §4).</summary>
-    public static Dictionary<(string, int), Method> FrontEnd(Games games, GamesClock clock, Registry registry, Pushes pushes, OrderLoop order) => new()
-    {
-        [("getMedalTally", 1)] = words =>
+    public static Dictionary<(string, int), Method> FrontEnd(
+        Games games,
+        GamesClock clock,
+        Registry registry,
+        Pushes pushes,
+        OrderLoop order
+    ) =>
+        new()
         {
-            order.Take();
-            return new(games.Tally(words[0]));
-        },
-        [("getScore", 1)] = words =>
-        {
-            order.Take();
-            return new(games.Score(words[0]));
-        },
-        [("incrementMedalTally", 3)] = words => games.AddMedalAsync(words[0], words[1], words[2], clock.Now),
-        [("setScore", 4)] = words => games.SetScoreAsync(words[0], words[1], words[2], words[3], clock.Now),
-        [("signIn", 1)] = words => DoneAsync(games.AuthenticateAsync(words[0]).AsTask()),
-        [("registerClient", 0)] = _ => DoneAsync(registry.SubmitAsync(new ServerChange.Count(registry.Self, 1))),
-        [("unregisterClient", 0)] = _ => DoneAsync(registry.SubmitAsync(new ServerChange.Count(registry.Self, -1))),
-        [("registerClient", 2)] = words => DoneAsync(pushes.AddAsync(Address(words[0]), Games.Event(words[1]))),
-        [("unregisterClient", 2)] = words => DoneAsync(registry.SubmitAsync(new ServerChange.Listen(Address(words[0]), Games.Event(words[1]), By: null))),
-        [("ping", 0)] = _ => new([]),
-        [("chooseRaffleWinner", 1)] = words => new(new JsonObject { ["winner"] = order.Choose(Number(words[0], 0, 1)) ?? "No Winner Yet" }),
-        [("clearReqQueue", 0)] = _ => DoneAsync(order.ClearAsync()),
+            [("getMedalTally", 1)] = words =>
+            {
+                order.Take();
+                return new(games.Tally(words[0]));
+            },
+            [("getScore", 1)] = words =>
+            {
+                order.Take();
+                return new(games.Score(words[0]));
+            },
+            [("incrementMedalTally", 3)] = words => games.AddMedalAsync(words[0], words[1], words[2], clock.Now),
+            [("setScore", 4)] = words => games.SetScoreAsync(words[0], words[1], words[2], words[3], clock.Now),
+            [("signIn", 1)] = words => DoneAsync(games.AuthenticateAsync(words[0]).AsTask()),
+            [("registerClient", 0)] = _ => DoneAsync(registry.SubmitAsync(new ServerChange.Count(registry.Self, 1))),
+            [("unregisterClient", 0)] = _ => DoneAsync(registry.SubmitAsync(new ServerChange.Count(registry.Self, -1))),
+            [("registerClient", 2)] = words => DoneAsync(pushes.AddAsync(Address(words[0]), Games.Event(words[1]))),
+            [("unregisterClient", 2)] = words =>
+                DoneAsync(
+                    registry.SubmitAsync(new ServerChange.Listen(Address(words[0]), Games.Event(words[1]), By: null))
+                ),
+            [("ping", 0)] = _ => new([]),
+            [("chooseRaffleWinner", 1)] = words =>
+                new(new JsonObject { ["winner"] = order.Choose(Number(words[0], 0, 1)) ?? "No Winner Yet" }),
+            [("clearReqQueue", 0)] = _ => DoneAsync(order.ClearAsync()),
 
-        // Our own front-ends order over connections of their own (OrderLoop); whoever speaks these forms is answered.
-        [("multicastMsg", 3)] = words => new([]),
-        [("multicastAck", 4)] = words => new([]),
-    };
+            // Our own front-ends order over connections of their own (OrderLoop); whoever speaks these forms is
+            // answered.
+            [("multicastMsg", 3)] = words => new([]),
+            [("multicastAck", 4)] = words => new([]),
+        };
 
     /// <summary>The database (specs/s10 §5).</summary>
-    public static Dictionary<(string, int), Method> Database(Games games) => new()
-    {
-        [("query_medal_tally_by_team", 1)] = words => new(games.Tally(words[0])),
-        [("query_score_by_game", 1)] = words => new(games.Score(words[0])),
-        [("increment_medal_tally", 4)] = words => games.AddMedalAsync(words[0], words[1], words[2], Time(words[3])),
-        [("update_score_by_game", 5)] = words => games.SetScoreAsync(words[0], words[1], words[2], words[3], Time(words[4])),
-    };
+    public static Dictionary<(string, int), Method> Database(Games games) =>
+        new()
+        {
+            [("query_medal_tally_by_team", 1)] = words => new(games.Tally(words[0])),
+            [("query_score_by_game", 1)] = words => new(games.Score(words[0])),
+            [("increment_medal_tally", 4)] = words => games.AddMedalAsync(words[0], words[1], words[2], Time(words[3])),
+            [("update_score_by_game", 5)] = words =>
+                games.SetScoreAsync(words[0], words[1], words[2], words[3], Time(words[4])),
+        };
 
     /// <summary>The dispatcher (specs/s10 §6).</summary>
     /// <param name="isThere">Whether a server answers at this moment.</param>
-    public static Dictionary<(string, int), Method> Dispatcher(Registry registry, Func<string, Task<bool>> isThere) => new()
-    {
-        [("getServer", 0)] = async _ => new JsonObject { ["server"] = await TakeAsync(registry, isThere) },
-        [("releaseServer", 1)] = async words => await registry.SubmitAsync(new ServerChange.Count(words[0], -1)) is not null ? []
-            : throw new RequestException(registry.Read(all => all.All.ContainsKey(words[0])) ? $"No load on {words[0]}" : $"No server with address {words[0]} found"),
-        [("getAllServers", 0)] = _ => new(Names(registry.Ring)),
-        [("getAllFrontEndServers", 0)] = _ => new(Names(registry.FrontEnds)),
-        [("getLeaderElectionLock", 0)] = async _ => new JsonObject { ["can_lock"] = await registry.SubmitAsync(new ServerChange.Lock()) is not null },
-        [("releaseLeaderElectionLock", 0)] = _ => DoneAsync(registry.SubmitAsync(new ServerChange.Unlock(registry.Read(all => all.Elections)))),
-    };
+    public static Dictionary<(string, int), Method> Dispatcher(Registry registry, Func<string, Task<bool>> isThere) =>
+        new()
+        {
+            [("getServer", 0)] = async _ => new JsonObject { ["server"] = await TakeAsync(registry, isThere) },
+            [("releaseServer", 1)] = async words =>
+                await registry.SubmitAsync(new ServerChange.Count(words[0], -1)) is not null
+                    ? []
+                    : throw new RequestException(
+                        registry.Read(all => all.All.ContainsKey(words[0]))
+                            ? $"No load on {words[0]}"
+                            : $"No server with address {words[0]} found"
+                    ),
+            [("getAllServers", 0)] = _ => new(Names(registry.Ring)),
+            [("getAllFrontEndServers", 0)] = _ => new(Names(registry.FrontEnds)),
+            [("getLeaderElectionLock", 0)] = async _ => new JsonObject
+            {
+                ["can_lock"] = await registry.SubmitAsync(new ServerChange.Lock()) is not null,
+            },
+            [("releaseLeaderElectionLock", 0)] = _ =>
+                DoneAsync(registry.SubmitAsync(new ServerChange.Unlock(registry.Read(all => all.Elections)))),
+        };
 
     private static async ValueTask<JsonObject> DoneAsync(Task doing)
     {
@@ -74,7 +99,9 @@ internal static class Tiers
         {
             // Without a majority nobody can count clients; but scores can still be seen.
             var isCurrent = registry.IsCurrent;
-            var server = isCurrent ? await registry.SubmitAsync(new ServerChange.Take(silent)) : registry.FrontEnds.FirstOrDefault(server => !silent.Contains(server.Address))?.Address;
+            var server = isCurrent
+                ? await registry.SubmitAsync(new ServerChange.Take(silent))
+                : registry.FrontEnds.FirstOrDefault(server => !silent.Contains(server.Address))?.Address;
             if (server is null || await isThere(server))
             {
                 return server ?? throw new RequestException("No server is there");
@@ -85,15 +112,21 @@ internal static class Tiers
         }
     }
 
-    private static JsonObject Names(IEnumerable<ServerEntry> servers) => new() { ["servers"] = new JsonArray([.. servers.Select(server => JsonValue.Create(server.Address))]) };
+    private static JsonObject Names(IEnumerable<ServerEntry> servers) =>
+        new() { ["servers"] = new JsonArray([.. servers.Select(server => JsonValue.Create(server.Address))]) };
 
-    private static string Address(string client) => IPEndPoint.TryParse(client, out var address) && address.Port > 0 ? client : throw new RequestException($"Invalid Request '{client}'");
+    private static string Address(string client) =>
+        IPEndPoint.TryParse(client, out var address) && address.Port > 0
+            ? client
+            : throw new RequestException($"Invalid Request '{client}'");
 
     private static string Time(string text) => Number(text, 0, 1e11).ToString("F6", CultureInfo.InvariantCulture);
 
     /// <summary>A number from the first on and below the second.</summary>
     private static double Number(string text, double from, double to) =>
-        double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number) && number >= from && number < to
+        double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number)
+        && number >= from
+        && number < to
             ? number
             : throw new RequestException($"Invalid Request '{text}'");
 }

@@ -2,7 +2,9 @@ using System.Text.Json.Serialization;
 
 namespace Ordo.Olympics.Machine;
 
-/// <summary>Those who bring their requests into one order, from when somebody came until somebody comes again.</summary>
+/// <summary>
+/// Those who bring their requests into one order, from when somebody came until somebody comes again.
+/// </summary>
 /// <param name="Members">The number of each front-end, and which run of it.</param>
 internal sealed record View(long Number, IReadOnlyDictionary<int, long> Members);
 
@@ -33,7 +35,9 @@ internal abstract record GroupChange
     public sealed record Draw(Stamp Last, Stamp LastTaken, string Winner) : GroupChange;
 }
 
-/// <summary>Which front-ends order requests together: the same on each, because the cluster orders the changes.</summary>
+/// <summary>
+/// Which front-ends order requests together: the same on each, because the cluster orders the changes.
+/// </summary>
 /// <remarks>Birman and Joseph (1987) call it virtual synchrony.</remarks>
 internal class Group
 {
@@ -57,24 +61,27 @@ internal class Group
     /// <summary>The last request that took part in a draw.</summary>
     public Stamp Drawn { get; set; }
 
-    /// <summary>The order in which this state has heard of requests: the cluster's, where the front-ends need none of their own.</summary>
+    /// <summary>
+    /// The order in which this state has heard of requests: the cluster's, where the front-ends need none of their own.
+    /// </summary>
     public Raffle Taken { get; set; } = Raffle.Empty;
 
     /// <summary>The winners so far, the newest last.</summary>
     public List<string> Winners { get; init; } = [];
 
     /// <summary>What it is at this moment, for a reader who keeps it.</summary>
-    public Group Copy() => new()
-    {
-        Living = new(Living),
-        Addresses = new(Addresses),
-        Views = [.. Views],
-        Count = Count,
-        Before = Before,
-        Drawn = Drawn,
-        Taken = Taken,
-        Winners = [.. Winners],
-    };
+    public Group Copy() =>
+        new()
+        {
+            Living = new(Living),
+            Addresses = new(Addresses),
+            Views = [.. Views],
+            Count = Count,
+            Before = Before,
+            Drawn = Drawn,
+            Taken = Taken,
+            Winners = [.. Winners],
+        };
 
     public bool Apply(GroupChange command)
     {
@@ -113,5 +120,6 @@ internal class Group
         return true;
     }
 
-    public bool IsLiving(KeyValuePair<int, long> member) => Living.TryGetValue(member.Key, out var run) && run == member.Value;
+    public bool IsLiving(KeyValuePair<int, long> member) =>
+        Living.TryGetValue(member.Key, out var run) && run == member.Value;
 }

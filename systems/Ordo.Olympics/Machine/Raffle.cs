@@ -15,7 +15,13 @@ internal sealed record Raffle(long Count, ImmutableList<Stamp> Entries, IReadOnl
     public static Raffle Empty { get; } = new(0, [], []);
 
     /// <summary>Without those that were in a draw.</summary>
-    public Raffle After(Stamp drawn) => Entries.Count > 0 && Entries[0].CompareTo(drawn) <= 0 ? this with { Entries = Entries.RemoveAll(entry => entry.CompareTo(drawn) <= 0) } : this;
+    public Raffle After(Stamp drawn) =>
+        Entries.Count > 0 && Entries[0].CompareTo(drawn) <= 0
+            ? this with
+            {
+                Entries = Entries.RemoveAll(entry => entry.CompareTo(drawn) <= 0),
+            }
+            : this;
 
     /// <summary>With the next requests, of which each is known by its place among them.</summary>
     public Raffle Take(int requests, Func<int, Stamp> at)
@@ -30,6 +36,10 @@ internal sealed record Raffle(long Count, ImmutableList<Stamp> Entries, IReadOnl
         return new Raffle(
             Count + requests,
             entries.Count > MostEntries ? entries.RemoveRange(0, entries.Count - MostEntries) : entries,
-            [.. Latest.Skip(Latest.Count + shown - Shown), .. Enumerable.Range(requests - shown, shown).Select(place => at(place).Pid)]);
+            [
+                .. Latest.Skip(Latest.Count + shown - Shown),
+                .. Enumerable.Range(requests - shown, shown).Select(place => at(place).Pid),
+            ]
+        );
     }
 }

@@ -16,18 +16,23 @@ internal sealed class RequestOrder(int self, long run)
     /// <summary>What every other front-end is to be told, in this order; cleared by whoever sends it.</summary>
     public List<(long View, OrderMessage Message)> Outbox { get; } = [];
 
-    /// <summary>The requests in their order, since <see cref="Raffle"/> is known; cleared by whoever takes them.</summary>
+    /// <summary>
+    /// The requests in their order, since <see cref="Raffle"/> is known; cleared by whoever takes them.
+    /// </summary>
     public List<Stamp> Delivered { get; } = [];
 
     /// <summary>Null until it is known what there was before this front-end came.</summary>
     public Raffle? Raffle { get; private set; }
 
     /// <summary>What the group must learn from this front-end; it may be submitted more than once.</summary>
-    public GroupChange? Change => Raffle is { } after && _orders.Count > 1 && _orders.First() is var (number, first) && first.Order.IsComplete
-        ? new GroupChange.Complete(number, after)
-        : null;
+    public GroupChange? Change =>
+        Raffle is { } after && _orders.Count > 1 && _orders.First() is var (number, first) && first.Order.IsComplete
+            ? new GroupChange.Complete(number, after)
+            : null;
 
-    /// <summary>Takes requests of clients, and gives the stamp of the first; null while this front-end is not in the group.</summary>
+    /// <summary>
+    /// Takes requests of clients, and gives the stamp of the first; null while this front-end is not in the group.
+    /// </summary>
     public Stamp? Submit(int count = 1)
     {
         var stamp = _orders.Count > 0 ? _orders.Last().Value.Order.Submit(count) : (Stamp?)null;
@@ -43,7 +48,11 @@ internal sealed class RequestOrder(int self, long run)
         {
             _early.Add((from, view, message));
         }
-        else if (_orders.TryGetValue(view, out var known) && known.View.Members.FirstOrDefault(member => member.Value == from) is { Value: > 0 } sender && _group.IsLiving(sender))
+        else if (
+            _orders.TryGetValue(view, out var known)
+            && known.View.Members.FirstOrDefault(member => member.Value == from) is { Value: > 0 } sender
+            && _group.IsLiving(sender)
+        )
         {
             known.Order.Receive(sender.Key, message);
             Collect();
@@ -54,7 +63,11 @@ internal sealed class RequestOrder(int self, long run)
     public void Follow(Group group)
     {
         _group = group;
-        foreach (var view in group.Views.Where(view => view.Members.GetValueOrDefault(self) == run && !_orders.ContainsKey(view.Number)))
+        foreach (
+            var view in group.Views.Where(view =>
+                view.Members.GetValueOrDefault(self) == run && !_orders.ContainsKey(view.Number)
+            )
+        )
         {
             _orders[view.Number] = (view, new TotalOrder([.. view.Members.Keys], self, view.Number * TimesOfView));
         }

@@ -65,7 +65,9 @@ internal abstract record ServerChange
 /// <param name="Since">How many scores had been set before.</param>
 internal sealed record Listener(string FrontEnd, long Since);
 
-/// <summary>All servers of the games: the same list for each of them, so that no dispatcher is needed to keep it.</summary>
+/// <summary>
+/// All servers of the games: the same list for each of them, so that no dispatcher is needed to keep it.
+/// </summary>
 internal class Servers
 {
     private const int MaxListeners = 1000; // Each costs a request for every change of its event.
@@ -84,12 +86,17 @@ internal class Servers
     public Dictionary<string, Dictionary<string, Listener>> Listeners { get; init; } = [];
 
     /// <summary>Those that are there, but for dispatchers: front-ends by their ports, then the database.</summary>
-    public IEnumerable<ServerEntry> Ring => InOrder(All.Values.Where(server => !server.IsSilent && server.Tier != Tier.Dispatcher));
+    public IEnumerable<ServerEntry> Ring =>
+        InOrder(All.Values.Where(server => !server.IsSilent && server.Tier != Tier.Dispatcher));
 
     /// <summary>The first of the dispatchers that are there.</summary>
-    public string? Dispatcher => InOrder(All.Values.Where(server => !server.IsSilent && server.Tier == Tier.Dispatcher)).FirstOrDefault()?.Address;
+    public string? Dispatcher =>
+        InOrder(All.Values.Where(server => !server.IsSilent && server.Tier == Tier.Dispatcher))
+            .FirstOrDefault()
+            ?.Address;
 
-    public static IEnumerable<ServerEntry> InOrder(IEnumerable<ServerEntry> servers) => servers.OrderBy(server => server.Tier).ThenBy(Port).ThenBy(server => server.Address, StringComparer.Ordinal);
+    public static IEnumerable<ServerEntry> InOrder(IEnumerable<ServerEntry> servers) =>
+        servers.OrderBy(server => server.Tier).ThenBy(Port).ThenBy(server => server.Address, StringComparer.Ordinal);
 
     /// <summary>Gives what was asked for, if anything; null when that cannot be had.</summary>
     public string? Apply(ServerChange command)
@@ -98,13 +105,20 @@ internal class Servers
         {
             case ServerChange.Beat(var self):
                 var before = All.GetValueOrDefault(self.Address);
-                All[self.Address] = self with { Clients = before?.Run == self.Run ? before.Clients : 0, Beats = (before?.Beats ?? 0) + 1 };
+                All[self.Address] = self with
+                {
+                    Clients = before?.Run == self.Run ? before.Clients : 0,
+                    Beats = (before?.Beats ?? 0) + 1,
+                };
                 return null;
-            case ServerChange.Silence(var address, var beats) when All.GetValueOrDefault(address) is { } server && server.Beats == beats:
+            case ServerChange.Silence(var address, var beats)
+                when All.GetValueOrDefault(address) is { } server && server.Beats == beats:
                 All[address] = server with { IsSilent = true, Clients = 0 };
                 return address;
             case ServerChange.Take(var not):
-                var least = Ring.Where(server => server.Tier == Tier.FrontEnd && !not.Contains(server.Address)).MinBy(server => server.Clients)?.Address;
+                var least = Ring.Where(server => server.Tier == Tier.FrontEnd && !not.Contains(server.Address))
+                    .MinBy(server => server.Clients)
+                    ?.Address;
                 return least is null ? null : Change(least, 1);
             case ServerChange.Count(var address, var change):
                 return Change(address, change);
@@ -124,7 +138,8 @@ internal class Servers
         }
     }
 
-    private static int Port(ServerEntry server) => int.TryParse(server.Address[(server.Address.LastIndexOf(':') + 1)..], out var port) ? port : 0;
+    private static int Port(ServerEntry server) =>
+        int.TryParse(server.Address[(server.Address.LastIndexOf(':') + 1)..], out var port) ? port : 0;
 
     private string? Change(string address, int change)
     {
@@ -168,7 +183,10 @@ internal sealed class Watch
             }
         }
 
-        _election = now.IsElecting && _election.Election == now.Elections ? (now.Elections, _election.Seconds + 1) : (now.Elections, 0);
+        _election =
+            now.IsElecting && _election.Election == now.Elections
+                ? (now.Elections, _election.Seconds + 1)
+                : (now.Elections, 0);
         if (_election.Seconds >= ElectionEndsAfter)
         {
             changes.Add(new ServerChange.Unlock(now.Elections));

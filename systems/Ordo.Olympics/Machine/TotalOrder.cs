@@ -2,9 +2,10 @@ namespace Ordo.Olympics.Machine;
 
 /// <summary>Brings the requests of some front-ends into one order, the same on each, whoever of them dies.</summary>
 /// <remarks>
-/// Lamport's multicast (specs/s10 §9): a request is delivered when nothing can come before it. Here it also waits until every living
-/// front-end has it, so that none is delivered and then lost with its taker; and when one dies, the others tell each other what they have
-/// of it before they go on. It is for those front-ends only: <see cref="RequestOrder"/> has another one as soon as somebody comes.
+/// Lamport's multicast (specs/s10 §9): a request is delivered when nothing can come before it. Here it also waits until
+/// every living front-end has it, so that none is delivered and then lost with its taker; and when one dies, the others
+/// tell each other what they have of it before they go on. It is for those front-ends only: <see cref="RequestOrder"/>
+/// has another one as soon as somebody comes.
 /// </remarks>
 /// <param name="members">The numbers of the front-ends.</param>
 /// <param name="self">The number of this one.</param>
@@ -16,7 +17,10 @@ internal sealed class TotalOrder(IReadOnlyCollection<int> members, int self, lon
     private readonly SortedSet<Stamp> _waiting = [];
     private readonly long[] _received = new long[members.Max() + 1];
     private readonly long[] _heard = new long[members.Max() + 1];
-    private readonly IReadOnlyList<long>[] _has = [.. Enumerable.Repeat(new long[members.Max() + 1], members.Max() + 1)];
+    private readonly IReadOnlyList<long>[] _has =
+    [
+        .. Enumerable.Repeat(new long[members.Max() + 1], members.Max() + 1),
+    ];
     private readonly HashSet<int> _gone = [];
     private readonly HashSet<(int Gone, int By)> _told = [];
     private long _clock = start;
@@ -30,7 +34,8 @@ internal sealed class TotalOrder(IReadOnlyCollection<int> members, int self, lon
     public List<Stamp> Delivered { get; } = [];
 
     /// <summary>Whether all is delivered that any of them has taken or will take.</summary>
-    public bool IsComplete => _isClosed && _waiting.Count == 0 && Others.All(other => _heard[other] == Never && HasToldAll(other));
+    public bool IsComplete =>
+        _isClosed && _waiting.Count == 0 && Others.All(other => _heard[other] == Never && HasToldAll(other));
 
     private IEnumerable<int> Others => members.Where(member => member != self && !_gone.Contains(member));
 
@@ -75,7 +80,9 @@ internal sealed class TotalOrder(IReadOnlyCollection<int> members, int self, lon
     {
         if (_gone.Add(pid))
         {
-            Outbox.AddRange(_waiting.Where(stamp => _gone.Contains(stamp.Pid)).Select(stamp => new OrderMessage.Request(stamp)));
+            Outbox.AddRange(
+                _waiting.Where(stamp => _gone.Contains(stamp.Pid)).Select(stamp => new OrderMessage.Request(stamp))
+            );
             Outbox.Add(new OrderMessage.Gone(pid));
             _owesWord = true;
             Deliver();
@@ -125,8 +132,12 @@ internal sealed class TotalOrder(IReadOnlyCollection<int> members, int self, lon
         }
     }
 
-    private bool IsNext(Stamp stamp) => Others.All(other =>
-        _heard[other] >= stamp.Time && (stamp.Pid == other || _has[other][stamp.Pid] >= stamp.Time) && HasToldAll(other));
+    private bool IsNext(Stamp stamp) =>
+        Others.All(other =>
+            _heard[other] >= stamp.Time
+            && (stamp.Pid == other || _has[other][stamp.Pid] >= stamp.Time)
+            && HasToldAll(other)
+        );
 
     private bool HasToldAll(int other) => _gone.All(pid => _told.Contains((pid, other)));
 }

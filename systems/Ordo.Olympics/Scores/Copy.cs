@@ -2,7 +2,9 @@ using Ordo.Client;
 
 namespace Ordo.Olympics.Scores;
 
-/// <summary>The rows that a server shows: each change as soon as it has it, or all of them now and then (specs/s10 §11).</summary>
+/// <summary>
+/// The rows that a server shows: each change as soon as it has it, or all of them now and then (specs/s10 §11).
+/// </summary>
 /// <param name="pullEvery">How old they may be; null for push.</param>
 internal sealed class Copy(IReplica<Scoreboard> board, TimeSpan? pullEvery, TimeProvider time)
 {

@@ -22,7 +22,8 @@ internal sealed class Games(IReplica<Scoreboard> board, Copy copy, string secret
     public static IReadOnlyList<string> Events { get; } = ["Luge", "Stone Curling", "Stone Skating"];
     public static IReadOnlyList<string> Medals { get; } = ["Bronze", "Silver", "Gold"];
 
-    public JsonObject Tally(string team) => Answer("medals", Medals, copy.Row(Known(Teams, team, "Invalid team '{0}'")));
+    public JsonObject Tally(string team) =>
+        Answer("medals", Medals, copy.Row(Known(Teams, team, "Invalid team '{0}'")));
 
     public JsonObject Score(string game) => Answer("scores", Teams, copy.Row(Event(game)));
 
@@ -32,8 +33,15 @@ internal sealed class Games(IReplica<Scoreboard> board, Copy copy, string secret
     public async ValueTask<JsonObject> AddMedalAsync(string team, string medal, string id, string at)
     {
         await AuthenticateAsync(id);
-        var column = Medals.FirstOrDefault(known => known.Equals(medal, StringComparison.OrdinalIgnoreCase)) ?? throw new RequestException($"Invalid Medal: '{medal}'");
-        await board.SubmitAsync(new Change(Known(Teams, team, "Invalid team '{0}'"), new Dictionary<string, Mark> { [column] = new(1, at) }, ChangeKind.Add));
+        var column = Medals.FirstOrDefault(known => known.Equals(medal, StringComparison.OrdinalIgnoreCase))
+            ?? throw new RequestException($"Invalid Medal: '{medal}'");
+        await board.SubmitAsync(
+            new Change(
+                Known(Teams, team, "Invalid team '{0}'"),
+                new Dictionary<string, Mark> { [column] = new(1, at) },
+                ChangeKind.Add
+            )
+        );
         copy.Refresh();
         return [];
     }
@@ -41,7 +49,11 @@ internal sealed class Games(IReplica<Scoreboard> board, Copy copy, string secret
     public async ValueTask<JsonObject> SetScoreAsync(string game, string rome, string gaul, string id, string at)
     {
         await AuthenticateAsync(id);
-        var scores = new Dictionary<string, Mark> { ["Gaul"] = new(Number(gaul), at), ["Rome"] = new(Number(rome), at) };
+        var scores = new Dictionary<string, Mark>
+        {
+            ["Gaul"] = new(Number(gaul), at),
+            ["Rome"] = new(Number(rome), at),
+        };
         await board.SubmitAsync(new Change(Event(game), scores));
         copy.Refresh();
         return [];
@@ -58,7 +70,10 @@ internal sealed class Games(IReplica<Scoreboard> board, Copy copy, string secret
     }
 
     /// <summary>Values and the times of their last changes, 0 for never.</summary>
-    public static (JsonObject Values, JsonObject Times) Show(IReadOnlyList<string> columns, IReadOnlyDictionary<string, Mark>? row)
+    public static (JsonObject Values, JsonObject Times) Show(
+        IReadOnlyList<string> columns,
+        IReadOnlyDictionary<string, Mark>? row
+    )
     {
         var (values, times) = (new JsonObject(), new JsonObject());
         foreach (var column in columns)
@@ -78,9 +93,13 @@ internal sealed class Games(IReplica<Scoreboard> board, Copy copy, string secret
     }
 
     private static string Known(IReadOnlyList<string> names, string name, string reason) =>
-        names.Contains(name) ? name : throw new RequestException(string.Format(CultureInfo.InvariantCulture, reason, name));
+        names.Contains(name)
+            ? name
+            : throw new RequestException(string.Format(CultureInfo.InvariantCulture, reason, name));
 
-    private static long Number(string text) => text.Length <= MostDigits && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-        ? number
-        : throw new RequestException($"Invalid Request '{text}'");
+    private static long Number(string text) =>
+        text.Length <= MostDigits
+        && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : throw new RequestException($"Invalid Request '{text}'");
 }

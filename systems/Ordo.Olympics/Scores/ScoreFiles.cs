@@ -5,13 +5,18 @@ using Ordo.CommandLine;
 
 namespace Ordo.Olympics.Scores;
 
-/// <summary>Scores and medals as the files of the original database (specs/s10 §5), one for each event and each team.</summary>
+/// <summary>
+/// Scores and medals as the files of the original database (specs/s10 §5), one for each event and each team.
+/// </summary>
 internal sealed class ScoreFiles(string directory, IReplica<Scoreboard> board)
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(100);
 
     private static IEnumerable<(string Row, IReadOnlyList<string> Columns, string File)> All =>
-        [.. Games.Events.Select(game => (game, Games.Teams, $"{game}_score.json")), .. Games.Teams.Select(team => (team, Games.Medals, $"{team}_medal.json"))];
+        [
+            .. Games.Events.Select(game => (game, Games.Teams, $"{game}_score.json")),
+            .. Games.Teams.Select(team => (team, Games.Medals, $"{team}_medal.json")),
+        ];
 
     /// <summary>Takes in the files of events and teams of which nothing is known yet.</summary>
     /// <exception cref="CommandException">A file is not as the database writes it, or cannot be read.</exception>
@@ -20,7 +25,10 @@ internal sealed class ScoreFiles(string directory, IReplica<Scoreboard> board)
         Directory.CreateDirectory(directory);
         foreach (var (row, columns, file) in All.Where(each => File.Exists(Path.Combine(directory, each.File))))
         {
-            await board.SubmitAsync(new Change(row, Parse(Path.Combine(directory, file), columns), ChangeKind.SetIfNew), stop);
+            await board.SubmitAsync(
+                new Change(row, Parse(Path.Combine(directory, file), columns), ChangeKind.SetIfNew),
+                stop
+            );
         }
     }
 
@@ -33,7 +41,10 @@ internal sealed class ScoreFiles(string directory, IReplica<Scoreboard> board)
         {
             foreach (var (row, columns, file) in All)
             {
-                if (board.Read(state => state.Rows.GetValueOrDefault(row)) is { } marks && written.GetValueOrDefault(row) != marks)
+                if (
+                    board.Read(state => state.Rows.GetValueOrDefault(row)) is { } marks
+                    && written.GetValueOrDefault(row) != marks
+                )
                 {
                     var path = Path.Combine(directory, file);
                     await File.WriteAllTextAsync($"{path}.new", Text(columns, marks), stop);
@@ -55,11 +66,28 @@ internal sealed class ScoreFiles(string directory, IReplica<Scoreboard> board)
         try
         {
             var parts = JsonNode.Parse(File.ReadAllText(path))!.AsArray();
-            return columns.ToDictionary(column => column, column => new Mark((long)parts[0]![column]!, $"{parts[1]![column]}" is var time and not "0" ? time : null));
+            return columns.ToDictionary(
+                column => column,
+                column => new Mark(
+                    (long)parts[0]![column]!,
+                    $"{parts[1]![column]}" is var time and not "0" ? time : null
+                )
+            );
         }
-        catch (Exception failure) when (failure is JsonException or InvalidOperationException or ArgumentException or NullReferenceException or FormatException or IOException or UnauthorizedAccessException)
+        catch (Exception failure)
+            when (failure
+                    is JsonException
+                        or InvalidOperationException
+                        or ArgumentException
+                        or NullReferenceException
+                        or FormatException
+                        or IOException
+                        or UnauthorizedAccessException
+            )
         {
-            throw new CommandException($"{path} is no file of scores as the database writes it: mend it, or take it away.");
+            throw new CommandException(
+                $"{path} is no file of scores as the database writes it: mend it, or take it away."
+            );
         }
     }
 }

@@ -7,7 +7,12 @@ namespace Ordo.Olympics.Scores;
 internal sealed record Mark(long Value, string? Time);
 
 /// <summary>What becomes of the numbers that stand there.</summary>
-internal enum ChangeKind { Set, Add, SetIfNew }
+internal enum ChangeKind
+{
+    Set,
+    Add,
+    SetIfNew,
+}
 
 /// <summary>New scores of an event, or more medals of a team.</summary>
 /// <param name="Row">The event or the team.</param>
@@ -41,7 +46,13 @@ internal sealed class Scoreboard : IReplicated<Change, bool>
         var row = new Dictionary<string, Mark>(Rows.GetValueOrDefault(command.Row, new Dictionary<string, Mark>()));
         foreach (var (column, mark) in command.Marks)
         {
-            row[column] = command.Kind == ChangeKind.Add ? mark with { Value = mark.Value + (row.GetValueOrDefault(column)?.Value ?? 0) } : mark;
+            row[column] =
+                command.Kind == ChangeKind.Add
+                    ? mark with
+                    {
+                        Value = mark.Value + (row.GetValueOrDefault(column)?.Value ?? 0),
+                    }
+                    : mark;
         }
 
         (Rows[command.Row], Newest) = (row, command);

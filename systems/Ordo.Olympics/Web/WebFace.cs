@@ -7,9 +7,19 @@ using Ordo.Olympics.Scores;
 
 namespace Ordo.Olympics.Web;
 
-/// <summary>The scoreboard for a browser: its files, what there is to see, and the buttons of a set that runs on one machine.</summary>
-/// <param name="control">Ends a server or starts it again (<see cref="LocalSet"/>); null where that is nobody's business.</param>
-internal sealed class WebFace(IReplica<Scoreboard> board, Registry registry, OrderLoop order, TimeProvider time, Action<string, string>? control)
+/// <summary>
+/// The scoreboard for a browser: its files, what there is to see, and the buttons of a set that runs on one machine.
+/// </summary>
+/// <param name="control">
+/// Ends a server or starts it again (<see cref="LocalSet"/>); null where that is nobody's business.
+/// </param>
+internal sealed class WebFace(
+    IReplica<Scoreboard> board,
+    Registry registry,
+    OrderLoop order,
+    TimeProvider time,
+    Action<string, string>? control
+)
 {
     /// <summary>How often it looks whether there is something new, once for all who watch.</summary>
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
@@ -18,7 +28,11 @@ internal sealed class WebFace(IReplica<Scoreboard> board, Registry registry, Ord
     private static readonly TimeSpan AnswerAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>A page may go on with any front-end when its own is gone.</summary>
-    private static readonly IReadOnlyDictionary<string, RequestDelegate> Files = PageFiles.Read(typeof(WebFace).Assembly, prefix: "Web/", connects: "http:");
+    private static readonly IReadOnlyDictionary<string, RequestDelegate> Files = PageFiles.Read(
+        typeof(WebFace).Assembly,
+        prefix: "Web/",
+        connects: "http:"
+    );
 
     private readonly Lock _gate = new();
     private string _picture = "";
@@ -26,14 +40,15 @@ internal sealed class WebFace(IReplica<Scoreboard> board, Registry registry, Ord
     private long _at;
 
     /// <summary>What answers a request of a browser; null where it is none.</summary>
-    public RequestDelegate? Find(HttpRequest request) => request.Path.Value! switch
-    {
-        "/" => Files["/scoreboard.html"],
-        "/cacofonix" => Files["/cacofonix.html"],
-        var path when path.StartsWith("/watch/", StringComparison.Ordinal) => WatchAsync,
-        var path when path.StartsWith("/server/", StringComparison.Ordinal) => PressAsync,
-        var path => Files.GetValueOrDefault(path),
-    };
+    public RequestDelegate? Find(HttpRequest request) =>
+        request.Path.Value! switch
+        {
+            "/" => Files["/scoreboard.html"],
+            "/cacofonix" => Files["/cacofonix.html"],
+            var path when path.StartsWith("/watch/", StringComparison.Ordinal) => WatchAsync,
+            var path when path.StartsWith("/server/", StringComparison.Ordinal) => PressAsync,
+            var path => Files.GetValueOrDefault(path),
+        };
 
     /// <summary>Answers with what there is as soon as it is another version than the asker has.</summary>
     private async Task WatchAsync(HttpContext context)
@@ -48,7 +63,9 @@ internal sealed class WebFace(IReplica<Scoreboard> board, Registry registry, Ord
         var (version, picture) = Look();
         context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers.AccessControlAllowOrigin = "*";
-        await Results.Text($$"""{"version":"{{version}}","picture":{{picture}}}""", "application/json").ExecuteAsync(context);
+        await Results
+            .Text($$"""{"version":"{{version}}","picture":{{picture}}}""", "application/json")
+            .ExecuteAsync(context);
     }
 
     /// <summary>Somebody has pressed a button: <c>POST /server/kill/ADDRESS</c>, or <c>start</c>.</summary>
@@ -56,8 +73,22 @@ internal sealed class WebFace(IReplica<Scoreboard> board, Registry registry, Ord
     {
         var words = context.Request.Path.Value!.Split('/');
         var origin = context.Request.Headers.Origin; // Every browser names it with a POST, and calls that of a hidden page "null".
-        var isOurs = origin.Count == 0 || (Uri.TryCreate(origin, UriKind.Absolute, out var page) && page.IsLoopback && registry.Read(all => all.All.Keys.Any(server => server.EndsWith($":{page.Port}", StringComparison.Ordinal))));
-        var isMeant = control is not null && isOurs && HttpMethods.IsPost(context.Request.Method) && words.Length == 4 && LocalSet.Words.Contains(words[2]) && registry.Read(all => all.All.ContainsKey(words[3]));
+        var isOurs =
+            origin.Count == 0
+            || (
+                Uri.TryCreate(origin, UriKind.Absolute, out var page)
+                && page.IsLoopback
+                && registry.Read(all =>
+                    all.All.Keys.Any(server => server.EndsWith($":{page.Port}", StringComparison.Ordinal))
+                )
+            );
+        var isMeant =
+            control is not null
+            && isOurs
+            && HttpMethods.IsPost(context.Request.Method)
+            && words.Length == 4
+            && LocalSet.Words.Contains(words[2])
+            && registry.Read(all => all.All.ContainsKey(words[3]));
         context.Response.StatusCode = isMeant ? StatusCodes.Status202Accepted : StatusCodes.Status403Forbidden;
         context.Response.Headers.AccessControlAllowOrigin = "*";
         if (isMeant)
@@ -93,11 +124,30 @@ internal sealed class WebFace(IReplica<Scoreboard> board, Registry registry, Ord
         {
             registry.IsCurrent,
             HasButtons = control is not null,
-            Medals = Games.Teams.ToDictionary(team => team, team => Games.Show(Games.Medals, rows.GetValueOrDefault(team)).Values),
-            Scores = Games.Events.ToDictionary(game => game, game => Games.Show(Games.Teams, rows.GetValueOrDefault(game)).Values),
+            Medals = Games.Teams.ToDictionary(
+                team => team,
+                team => Games.Show(Games.Medals, rows.GetValueOrDefault(team)).Values
+            ),
+            Scores = Games.Events.ToDictionary(
+                game => game,
+                game => Games.Show(Games.Teams, rows.GetValueOrDefault(game)).Values
+            ),
             Newest = newest,
-            Servers = servers.Select(server => new { server.Address, server.Number, Tier = $"{server.Tier}", server.IsSilent, server.Clients, server.Offset, Leads = server.Address == leader }),
-            Orders = new[] { new { agreed?.Count, Latest = agreed?.Latest.ToArray() ?? [] }, new { Count = (long?)taken.Count, Latest = taken.Latest.ToArray() } },
+            Servers = servers.Select(server => new
+            {
+                server.Address,
+                server.Number,
+                Tier = $"{server.Tier}",
+                server.IsSilent,
+                server.Clients,
+                server.Offset,
+                Leads = server.Address == leader,
+            }),
+            Orders = new[]
+            {
+                new { agreed?.Count, Latest = agreed?.Latest.ToArray() ?? [] },
+                new { Count = (long?)taken.Count, Latest = taken.Latest.ToArray() },
+            },
             Raffle = order.FollowsCluster ? 1 : 0,
             Winners = winners,
         };

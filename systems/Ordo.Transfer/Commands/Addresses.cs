@@ -14,7 +14,8 @@ internal static class Addresses
         try
         {
             var addresses = Dns.GetHostAddresses(to.Host);
-            var address = addresses.FirstOrDefault(address => address.AddressFamily == AddressFamily.InterNetwork) ?? addresses[0];
+            var address = addresses.FirstOrDefault(address => address.AddressFamily == AddressFamily.InterNetwork)
+                ?? addresses[0];
             return new IPEndPoint(address, to.Port);
         }
         catch (SocketException failure)
@@ -33,9 +34,11 @@ internal static class Addresses
         }
         catch (SocketException failure)
         {
-            throw new CommandException(failure.SocketErrorCode == SocketError.AddressAlreadyInUse
-                ? $"UDP port {local} is taken: stop what listens there, or choose another port."
-                : $"UDP port {local} cannot be had: {failure.Message}.");
+            throw new CommandException(
+                failure.SocketErrorCode == SocketError.AddressAlreadyInUse
+                    ? $"UDP port {local} is taken: stop what listens there, or choose another port."
+                    : $"UDP port {local} cannot be had: {failure.Message}."
+            );
         }
     }
 }

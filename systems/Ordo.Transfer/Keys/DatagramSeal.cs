@@ -4,9 +4,12 @@ using Ordo.Transfer.Machine.Wire;
 
 namespace Ordo.Transfer.Keys;
 
-/// <summary>Seals the bodies of one direction's datagrams with AES-256-GCM (NIST SP 800-38D); without a key it does nothing.</summary>
+/// <summary>
+/// Seals the bodies of one direction's datagrams with AES-256-GCM (NIST SP 800-38D); without a key it does nothing.
+/// </summary>
 /// <remarks>
-/// What stands before the body is authenticated with it. The packet number is the nonce: no two datagrams under one key have the same.
+/// What stands before the body is authenticated with it. The packet number is the nonce: no two datagrams under one key
+/// have the same.
 /// </remarks>
 internal sealed class DatagramSeal : IDisposable
 {
@@ -21,13 +24,16 @@ internal sealed class DatagramSeal : IDisposable
     public int Overhead => _cipher is null ? 0 : TagSize;
 
     /// <summary>For the greeting of a sender, whose nonce alone is known.</summary>
-    public static DatagramSeal OfHello(TransferKey? key, Nonce sender) => Derive(key, sender, default, "ordo transfer 1 hello"u8);
+    public static DatagramSeal OfHello(TransferKey? key, Nonce sender) =>
+        Derive(key, sender, default, "ordo transfer 1 hello"u8);
 
     /// <summary>For what the sender of a session sends.</summary>
-    public static DatagramSeal OfSender(TransferKey? key, Nonce sender, Nonce receiver) => Derive(key, sender, receiver, "ordo transfer 1 sender"u8);
+    public static DatagramSeal OfSender(TransferKey? key, Nonce sender, Nonce receiver) =>
+        Derive(key, sender, receiver, "ordo transfer 1 sender"u8);
 
     /// <summary>For what the receiver of a session sends.</summary>
-    public static DatagramSeal OfReceiver(TransferKey? key, Nonce sender, Nonce receiver) => Derive(key, sender, receiver, "ordo transfer 1 receiver"u8);
+    public static DatagramSeal OfReceiver(TransferKey? key, Nonce sender, Nonce receiver) =>
+        Derive(key, sender, receiver, "ordo transfer 1 receiver"u8);
 
     /// <summary>Seals a datagram in its place.</summary>
     /// <param name="datagram">The whole of it, with <see cref="Overhead"/> bytes of room at its end.</param>
@@ -38,14 +44,26 @@ internal sealed class DatagramSeal : IDisposable
             Span<byte> nonce = stackalloc byte[NonceSize];
             BinaryPrimitives.WriteUInt64LittleEndian(nonce, number);
             var body = datagram[bodyAt..^TagSize];
-            _cipher.Encrypt(nonce, body, body, datagram[^TagSize..], Authenticated(datagram, bodyAt, stackalloc byte[bodyAt]));
+            _cipher.Encrypt(
+                nonce,
+                body,
+                body,
+                datagram[^TagSize..],
+                Authenticated(datagram, bodyAt, stackalloc byte[bodyAt])
+            );
         }
     }
 
     /// <summary>Opens a datagram.</summary>
     /// <param name="room">At least as large as the datagram; may get the body.</param>
     /// <returns>False when it was not sealed with this key.</returns>
-    public bool TryOpen(ReadOnlySpan<byte> datagram, int bodyAt, ulong number, Span<byte> room, out ReadOnlySpan<byte> body)
+    public bool TryOpen(
+        ReadOnlySpan<byte> datagram,
+        int bodyAt,
+        ulong number,
+        Span<byte> room,
+        out ReadOnlySpan<byte> body
+    )
     {
         body = datagram[bodyAt..];
         if (_cipher is null)
@@ -63,7 +81,13 @@ internal sealed class DatagramSeal : IDisposable
         var plain = room[..(body.Length - TagSize)];
         try
         {
-            _cipher.Decrypt(nonce, body[..^TagSize], body[^TagSize..], plain, Authenticated(datagram, bodyAt, stackalloc byte[bodyAt]));
+            _cipher.Decrypt(
+                nonce,
+                body[..^TagSize],
+                body[^TagSize..],
+                plain,
+                Authenticated(datagram, bodyAt, stackalloc byte[bodyAt])
+            );
             body = plain;
             return true;
         }

@@ -5,8 +5,8 @@ namespace Ordo.Transfer.Keys;
 
 /// <summary>A secret that sender and receiver have in common, from which each session gets keys of its own.</summary>
 /// <remarks>
-/// They are derived by HKDF (RFC 5869) from it and the nonces of both sides. There is no forward secrecy: who gets the key later reads what
-/// was recorded before.
+/// They are derived by HKDF (RFC 5869) from it and the nonces of both sides. There is no forward secrecy: who gets the
+/// key later reads what was recorded before.
 /// </remarks>
 internal sealed class TransferKey
 {
@@ -34,7 +34,9 @@ internal sealed class TransferKey
             var secret = length > MaxSize ? [] : File.ReadAllBytes(path).AsSpan().Trim(" \t\r\n"u8).ToArray();
             return secret.Length >= MinSize
                 ? new TransferKey(secret)
-                : throw new CommandException($"'{path}' is no key of {MinSize} to {MaxSize} bytes: name the file that 'ordo transfer key' has made, the same on both sides.");
+                : throw new CommandException(
+                    $"'{path}' is no key of {MinSize} to {MaxSize} bytes: name the file that 'ordo transfer key' has made, the same on both sides."
+                );
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -46,5 +48,6 @@ internal sealed class TransferKey
 
     /// <summary>A key for one use.</summary>
     /// <param name="salt">What makes it like no other: nonces.</param>
-    public void Derive(ReadOnlySpan<byte> salt, ReadOnlySpan<byte> use, Span<byte> key) => HKDF.DeriveKey(HashAlgorithmName.SHA256, _secret, key, salt, use);
+    public void Derive(ReadOnlySpan<byte> salt, ReadOnlySpan<byte> use, Span<byte> key) =>
+        HKDF.DeriveKey(HashAlgorithmName.SHA256, _secret, key, salt, use);
 }

@@ -5,7 +5,9 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Receiving;
 
-/// <summary>What the published server prints, letter by letter (specs/s04 §4): people and scripts look for these lines.</summary>
+/// <summary>
+/// What the published server prints, letter by letter (specs/s04 §4): people and scripts look for these lines.
+/// </summary>
 internal static class ClassicServerTexts
 {
     /// <summary>It listens.</summary>
@@ -23,9 +25,12 @@ internal static class ClassicServerTexts
 
     public static string Size(long size) => string.Create(CultureInfo.InvariantCulture, $" Total size is: {size}");
 
-    public static string Progress(long received, long size) => string.Create(CultureInfo.InvariantCulture, $"Size of the data sent until now: {received}, file_size = {size}");
+    public static string Progress(long received, long size) =>
+        string.Create(CultureInfo.InvariantCulture, $"Size of the data sent until now: {received}, file_size = {size}");
 
-    public static string Silent(Peer from) => $"Client was inactive for 3s, the session will be deleted {Address(from)}";
+    public static string Silent(Peer from) =>
+        $"Client was inactive for 3s, the session will be deleted {Address(from)}";
 
-    private static string Address(Peer peer) => string.Create(CultureInfo.InvariantCulture, $"('{peer.ToText()}', {peer.Port})");
+    private static string Address(Peer peer) =>
+        string.Create(CultureInfo.InvariantCulture, $"('{peer.ToText()}', {peer.Port})");
 }

@@ -7,7 +7,9 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Receiving;
 
-/// <summary>Does what the machine of the classic protocol wants, on the port, in the directory and on the console.</summary>
+/// <summary>
+/// Does what the machine of the classic protocol wants, on the port, in the directory and on the console.
+/// </summary>
 /// <remarks>It belongs to the loop, as the machine does.</remarks>
 internal sealed class ClassicShell : IClassicEffects, IDisposable
 {
@@ -62,14 +64,20 @@ internal sealed class ClassicShell : IClassicEffects, IDisposable
         }
     }
 
-    /// <summary>Has leftovers of broken transfers in both modes removed, by the thread that writes files, since it takes a while.</summary>
+    /// <summary>
+    /// Has leftovers of broken transfers in both modes removed, by the thread that writes files, since it takes a
+    /// while.
+    /// </summary>
     public void RemoveLeftovers() => _writer.RemoveLeftovers();
 
     public void Send(Peer to, ReadOnlySpan<byte> datagram) => datagram.CopyTo(_port.Take(datagram.Length, to));
 
     public bool TryBegin(long session, Peer from, ClassicStart start)
     {
-        if (!SafeName.TryTakeLast(start.Name, out var name, out var problem, _inbox.TakesHidden) || !_inbox.TryReserve(start.TotalSize, out problem))
+        if (
+            !SafeName.TryTakeLast(start.Name, out var name, out var problem, _inbox.TakesHidden)
+            || !_inbox.TryReserve(start.TotalSize, out problem)
+        )
         {
             // A sender that goes on in the fast mode hears it there, and so does whoever reads these lines.
             if ((!start.IsMarked || !_offersFast) && _refusals.IsNew(LoopClock.Now, from, start))
@@ -129,11 +137,16 @@ internal sealed class ClassicShell : IClassicEffects, IDisposable
         }
     }
 
-    public void Tell(ClassicEvent happened, Peer from, ClassicStart start, long received) => _lines.Happened(happened, from, start, received);
+    public void Tell(ClassicEvent happened, Peer from, ClassicStart start, long received) =>
+        _lines.Happened(happened, from, start, received);
 
-    public void TellFull(Peer from) => TellNowAndThen($"{Text(from)} begins a file while as many are taken as --max-sessions allows; it is not answered.");
+    public void TellFull(Peer from) =>
+        TellNowAndThen(
+            $"{Text(from)} begins a file while as many are taken as --max-sessions allows; it is not answered."
+        );
 
-    public void TellStranger(Peer from) => TellNowAndThen($"data came from {Text(from)}, who has begun no file; it is ignored.");
+    public void TellStranger(Peer from) =>
+        TellNowAndThen($"data came from {Text(from)}, who has begun no file; it is ignored.");
 
     public void Dispose() => _writer.Dispose();
 

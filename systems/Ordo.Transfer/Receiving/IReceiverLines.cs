@@ -15,7 +15,9 @@ internal interface IReceiverLines
     /// <param name="isFast">Whether it came in the fast mode.</param>
     void Completed(Peer from, string asked, string name, long size, bool isFast);
 
-    /// <summary>A file is given up; of a classic one that was <see cref="FileEnd.Dropped"/>, <see cref="Happened"/> tells.</summary>
+    /// <summary>
+    /// A file is given up; of a classic one that was <see cref="FileEnd.Dropped"/>, <see cref="Happened"/> tells.
+    /// </summary>
     /// <param name="reason">Why in words, as the end of a sentence without its full stop.</param>
     void GivenUp(FileEnd end, Peer from, string asked, long size, string reason);
 

@@ -16,7 +16,11 @@ internal sealed class PrintedReceiver(Action<string> print, Action<string> troub
         switch (happened)
         {
             case ClassicEvent.Started:
-                Print(ClassicServerTexts.Started(from), ClassicServerTexts.Name(start.Name), ClassicServerTexts.Size(start.TotalSize));
+                Print(
+                    ClassicServerTexts.Started(from),
+                    ClassicServerTexts.Name(start.Name),
+                    ClassicServerTexts.Size(start.TotalSize)
+                );
                 break;
             case ClassicEvent.Duplicate:
                 print(ClassicServerTexts.Duplicate);
@@ -28,7 +32,12 @@ internal sealed class PrintedReceiver(Action<string> print, Action<string> troub
                 print(ClassicServerTexts.Silent(from));
                 break;
             default:
-                Trouble(string.Create(CultureInfo.InvariantCulture, $"{from.ToText()}:{from.Port} began anew after {received} of {start.TotalSize} bytes of '{start.Name}', which are dropped."));
+                Trouble(
+                    string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"{from.ToText()}:{from.Port} began anew after {received} of {start.TotalSize} bytes of '{start.Name}', which are dropped."
+                    )
+                );
                 break;
         }
     }
@@ -38,7 +47,12 @@ internal sealed class PrintedReceiver(Action<string> print, Action<string> troub
         if (isFast)
         {
             var other = name == asked ? "" : $"; there is a '{PlainLine.Of(asked)}' already";
-            print(string.Create(CultureInfo.InvariantCulture, $"'{PlainLine.Of(name)}' is received: {size} bytes from {from.ToText()}:{from.Port}{other}."));
+            print(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"'{PlainLine.Of(name)}' is received: {size} bytes from {from.ToText()}:{from.Port}{other}."
+                )
+            );
         }
         else if (name == asked)
         {
@@ -46,7 +60,10 @@ internal sealed class PrintedReceiver(Action<string> print, Action<string> troub
         }
         else
         {
-            Print(ClassicServerTexts.Complete, $"'{PlainLine.Of(asked)}' is there already: the new file is '{PlainLine.Of(name)}'.");
+            Print(
+                ClassicServerTexts.Complete,
+                $"'{PlainLine.Of(asked)}' is there already: the new file is '{PlainLine.Of(name)}'."
+            );
         }
     }
 
@@ -59,7 +76,11 @@ internal sealed class PrintedReceiver(Action<string> print, Action<string> troub
     }
 
     /// <summary>The line that stands for lines nobody has read in time.</summary>
-    public static string Lost(long lines) => string.Create(CultureInfo.InvariantCulture, $"ordo: {lines} lines before were left out, since nobody read them in time.");
+    public static string Lost(long lines) =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"ordo: {lines} lines before were left out, since nobody read them in time."
+        );
 
     public void Trouble(string line) => trouble(line);
 

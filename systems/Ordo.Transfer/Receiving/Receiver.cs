@@ -22,7 +22,13 @@ internal sealed class Receiver : IDisposable
     /// <summary>Makes it; <see cref="Run"/> starts it.</summary>
     /// <param name="port">The port, which remains the caller's.</param>
     /// <param name="fast">What takes all other datagrams; without it those of the fast mode are ignored.</param>
-    public Receiver(UdpPort port, Inbox inbox, IReceiverLines lines, ClassicReceiverOptions options, FastReceiver? fast = null)
+    public Receiver(
+        UdpPort port,
+        Inbox inbox,
+        IReceiverLines lines,
+        ClassicReceiverOptions options,
+        FastReceiver? fast = null
+    )
     {
         (_port, _fast) = (port, fast);
         _classic = new ClassicShell(port, inbox, lines, options);
@@ -56,7 +62,7 @@ internal sealed class Receiver : IDisposable
     private void Turn(Instant now)
     {
         _classic.TakeAnswers(now);
-        for (int count; !_isStopped && (count = _port.Receive()) > 0;)
+        for (int count; !_isStopped && (count = _port.Receive()) > 0; )
         {
             for (var i = 0; i < count; i++)
             {

@@ -2,7 +2,9 @@ using Ordo.Machine;
 
 namespace Ordo.Transfer.Relay;
 
-/// <summary>One direction of a relay: decides which datagrams pass, and when; the same seed decides the same again.</summary>
+/// <summary>
+/// One direction of a relay: decides which datagrams pass, and when; the same seed decides the same again.
+/// </summary>
 internal sealed class RelayWay(RelayOptions options, SeededRandom random)
 {
     /// <summary>The largest packet of Ethernet, less the headers of IPv4 and UDP.</summary>

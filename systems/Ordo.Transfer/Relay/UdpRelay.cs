@@ -6,10 +6,12 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Relay;
 
-/// <summary>Stands between clients and a server over UDP, and does to their datagrams what a bad network does.</summary>
+/// <summary>
+/// Stands between clients and a server over UDP, and does to their datagrams what a bad network does.
+/// </summary>
 /// <remarks>
-/// Each client has a port of its own towards the server; a server that answers from another port, as those of TFTP do, is followed there.
-/// One thread runs it.
+/// Each client has a port of its own towards the server; a server that answers from another port, as those of TFTP do,
+/// is followed there. One thread runs it.
 /// </remarks>
 internal sealed class UdpRelay : IDisposable
 {
@@ -37,7 +39,12 @@ internal sealed class UdpRelay : IDisposable
         _options = options;
         _front = UdpPort.Open(options.Listen);
         (_there, _back) = (new RelayWay(options, new SeededRandom(1)), new RelayWay(options, new SeededRandom(2)));
-        _any = new IPEndPoint(options.Server.Address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetwork ? IPAddress.Any : IPAddress.IPv6Any, 0);
+        _any = new IPEndPoint(
+            options.Server.Address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetwork
+                ? IPAddress.Any
+                : IPAddress.IPv6Any,
+            0
+        );
     }
 
     public IPEndPoint Local => _front.Local;
@@ -93,7 +100,9 @@ internal sealed class UdpRelay : IDisposable
         const long BusyMicroseconds = 50;
         const long IdleMicroseconds = 5_000;
         var poll = LoopClock.Now - _lastPassed < IdleAfter ? BusyMicroseconds : IdleMicroseconds;
-        var next = _held.TryPeek(out _, out var first) ? Math.Max(0, first.At - LoopClock.Now.Microseconds) : long.MaxValue;
+        var next = _held.TryPeek(out _, out var first)
+            ? Math.Max(0, first.At - LoopClock.Now.Microseconds)
+            : long.MaxValue;
         _front.Wait(_clients.Count == 0 ? -1 : Math.Min(next, poll));
     }
 

@@ -1,6 +1,8 @@
 namespace Ordo.Transfer.Sending;
 
-/// <summary>What the published client prints, letter by letter (specs/s04 §3): people and scripts look for these lines.</summary>
+/// <summary>
+/// What the published client prints, letter by letter (specs/s04 §3): people and scripts look for these lines.
+/// </summary>
 internal static class ClassicClientTexts
 {
     public const string Starting = "Client starting...";

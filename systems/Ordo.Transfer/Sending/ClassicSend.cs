@@ -10,7 +10,9 @@ namespace Ordo.Transfer.Sending;
 internal sealed class ClassicSend(UdpPort port, Peer server, ISenderLines lines)
 {
     /// <summary>Sends a file. It takes the calling thread.</summary>
-    /// <param name="isMarked">Whether to show that this sender can do more; the result is <c>PeerIsOrdo</c> if the server can.</param>
+    /// <param name="isMarked">
+    /// Whether to show that this sender can do more; the result is <c>PeerIsOrdo</c> if the server can.
+    /// </param>
     /// <param name="stop">Ends it; whoever cancels it wakes the port.</param>
     /// <returns>One of the steps that end a transfer.</returns>
     /// <exception cref="OperationCanceledException">It was ended.</exception>

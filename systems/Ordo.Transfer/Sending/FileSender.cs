@@ -15,8 +15,12 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
 
     /// <summary>Sends files. It takes the calling thread.</summary>
     /// <param name="isClassic">Whether to speak only the classic protocol.</param>
-    /// <param name="options">How to send in the fast mode; with a key nothing is said by the classic protocol, which has none.</param>
-    /// <exception cref="CommandException">Some could not be sent, or it was ended; what is sent of the others is told.</exception>
+    /// <param name="options">
+    /// How to send in the fast mode; with a key nothing is said by the classic protocol, which has none.
+    /// </param>
+    /// <exception cref="CommandException">
+    /// Some could not be sent, or it was ended; what is sent of the others is told.
+    /// </exception>
     public void Run(IReadOnlyList<SendItem> items, bool isClassic, FastSendOptions options, CancellationToken stop)
     {
         try
@@ -42,7 +46,9 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
         catch (OperationCanceledException)
         {
             _report.GiveUp(items, "stopped");
-            throw new CommandException($"stopped; {_report.Stored} of {items.Count} files are stored, send the same again to go on.");
+            throw new CommandException(
+                $"stopped; {_report.Stored} of {items.Count} files are stored, send the same again to go on."
+            );
         }
 
         _report.End();
@@ -52,7 +58,10 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
     {
         if (items.FirstOrDefault(item => item.IsTooLongForClassic) is { } tooLong)
         {
-            throw new CommandException($"'{tooLong.Name}' is too long a name for the classic protocol: give one of at most {SendItem.MaxClassicName} bytes.", CommandException.Usage);
+            throw new CommandException(
+                $"'{tooLong.Name}' is too long a name for the classic protocol: give one of at most {SendItem.MaxClassicName} bytes.",
+                CommandException.Usage
+            );
         }
 
         ClassicFiles.CheckNames(items);
@@ -63,7 +72,9 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
         }
     }
 
-    /// <summary>Begins as a classic sender that shows it could do more; if the server can, too, all files go by the fast mode.</summary>
+    /// <summary>
+    /// Begins as a classic sender that shows it could do more; if the server can, too, all files go by the fast mode.
+    /// </summary>
     private void SendByEither(IReadOnlyList<SendItem> items, FastSendOptions options, CancellationToken stop)
     {
         var classic = NewClassic();

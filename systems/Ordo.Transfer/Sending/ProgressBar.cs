@@ -25,7 +25,10 @@ internal static class ProgressBar
     {
         var share = Math.Clamp((double)done / size, 0, 1);
         var rest = bytesPerSecond > 0 ? TimeText((size - done) / bytesPerSecond) : "--:--";
-        return string.Create(CultureInfo.InvariantCulture, $" [{Bar(share)}] {(int)(share * 100),3} % {SizeText(done)} of {SizeText(size)} {SizeText((long)bytesPerSecond)}/s {rest}");
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $" [{Bar(share)}] {(int)(share * 100), 3} % {SizeText(done)} of {SizeText(size)} {SizeText((long)bytesPerSecond)}/s {rest}"
+        );
     }
 
     private static string Bar(double share)

@@ -4,7 +4,9 @@ using Ordo.Transfer.Sending.Fast;
 
 namespace Ordo.Transfer.Sending;
 
-/// <summary>Tells what became of files, a line for each: stored ones on standard output, the others on standard error.</summary>
+/// <summary>
+/// Tells what became of files, a line for each: stored ones on standard output, the others on standard error.
+/// </summary>
 internal sealed class SendReport(SenderConsole console, bool json)
 {
     private readonly List<(SendItem Item, string Line)> _problems = [];
@@ -48,12 +50,17 @@ internal sealed class SendReport(SenderConsole console, bool json)
         }
     }
 
-    /// <summary>Tells the problems before the error that ends everything; for programs, that is the problem of all other files.</summary>
+    /// <summary>
+    /// Tells the problems before the error that ends everything; for programs, that is the problem of all other files.
+    /// </summary>
     public void GiveUp(IReadOnlyList<SendItem> items, string reason)
     {
         _problems.ForEach(problem => ErrorLine.Tell(problem.Line));
         PrintProblems();
-        var told = _problems.Select(problem => problem.Item).Concat(_stored).ToHashSet(ReferenceEqualityComparer.Instance);
+        var told = _problems
+            .Select(problem => problem.Item)
+            .Concat(_stored)
+            .ToHashSet(ReferenceEqualityComparer.Instance);
         foreach (var item in items.Where(item => json && !told.Contains(item)))
         {
             PrintProblem(item, reason);
@@ -61,7 +68,9 @@ internal sealed class SendReport(SenderConsole console, bool json)
     }
 
     /// <summary>Ends it.</summary>
-    /// <exception cref="CommandException">There are problems: the last of them is its line, those before it are told.</exception>
+    /// <exception cref="CommandException">
+    /// There are problems: the last of them is its line, those before it are told.
+    /// </exception>
     public void End()
     {
         if (_problems.Count > 0)
@@ -99,8 +108,29 @@ internal sealed class SendReport(SenderConsole console, bool json)
         }
     }
 
-    private void PrintProblem(SendItem item, string error) => console.Result(JsonText.Of(new { file = item.Path, name = item.Name, error }));
+    private void PrintProblem(SendItem item, string error) =>
+        console.Result(
+            JsonText.Of(
+                new
+                {
+                    file = item.Path,
+                    name = item.Name,
+                    error,
+                }
+            )
+        );
 
     private void Print(SendItem item, string name, long size, Instant began, string mode) =>
-        console.Result(JsonText.Of(new { file = item.Path, name, size, seconds = Math.Round((LoopClock.Now - began).TotalSeconds, 3), mode }));
+        console.Result(
+            JsonText.Of(
+                new
+                {
+                    file = item.Path,
+                    name,
+                    size,
+                    seconds = Math.Round((LoopClock.Now - began).TotalSeconds, 3),
+                    mode,
+                }
+            )
+        );
 }

@@ -3,7 +3,9 @@ using Ordo.Machine;
 
 namespace Ordo.Transfer.Sending;
 
-/// <summary>Prints the published client's lines and the results on standard output, and progress on a terminal's standard error.</summary>
+/// <summary>
+/// Prints the published client's lines and the results on standard output, and progress on a terminal's standard error.
+/// </summary>
 /// <param name="isClassicShown">Whether those lines are printed.</param>
 /// <param name="output">Stands for standard output when there is one.</param>
 internal sealed class SenderConsole(bool isClassicShown, TextWriter? output = null) : ISenderLines, IDisposable
@@ -65,6 +67,8 @@ internal sealed class SenderConsole(bool isClassicShown, TextWriter? output = nu
     private static int Width()
     {
         const int Usual = 80;
-        return Console.IsErrorRedirected || Console.IsOutputRedirected || Console.WindowWidth <= 0 ? Usual : Console.WindowWidth;
+        return Console.IsErrorRedirected || Console.IsOutputRedirected || Console.WindowWidth <= 0
+            ? Usual
+            : Console.WindowWidth;
     }
 }

@@ -30,7 +30,9 @@ internal sealed class SourceFile : IDisposable
     /// <summary>When it had been changed last when it was opened, in milliseconds since 1970.</summary>
     public long ModifiedMs => new DateTimeOffset(_modified).ToUnixTimeMilliseconds();
 
-    /// <summary>Whether its size and time are as when it was opened, so that what was read is the file as it was then.</summary>
+    /// <summary>
+    /// Whether its size and time are as when it was opened, so that what was read is the file as it was then.
+    /// </summary>
     /// <exception cref="SourceFileException">The system does not say it any more.</exception>
     public bool IsUnchanged
     {
@@ -38,7 +40,9 @@ internal sealed class SourceFile : IDisposable
         {
             try
             {
-                return RandomAccess.GetLength(_handle) == Length && File.GetLastWriteTimeUtc(_handle) == _modified && !HasMore(Length);
+                return RandomAccess.GetLength(_handle) == Length
+                    && File.GetLastWriteTimeUtc(_handle) == _modified
+                    && !HasMore(Length);
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
@@ -51,17 +55,27 @@ internal sealed class SourceFile : IDisposable
     public bool HasGrown => RandomAccess.GetLength(_handle) > Length;
 
     /// <summary>Opens a file.</summary>
-    /// <exception cref="SourceFileException">It is not there, may not be read, or the system does not tell its size.</exception>
+    /// <exception cref="SourceFileException">
+    /// It is not there, may not be read, or the system does not tell its size.
+    /// </exception>
     public static SourceFile Open(string path)
     {
         SafeFileHandle? handle = null;
         try
         {
-            handle = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, FileOptions.SequentialScan);
+            handle = File.OpenHandle(
+                path,
+                FileMode.Open,
+                FileAccess.Read,
+                FileShare.ReadWrite | FileShare.Delete,
+                FileOptions.SequentialScan
+            );
             var file = new SourceFile(path, handle);
             if (file.Length == 0 && file.HasMore(0) && !file.HasGrown)
             {
-                throw new SourceFileException($"the system does not tell the size of '{path}': copy it, and send the copy.");
+                throw new SourceFileException(
+                    $"the system does not tell the size of '{path}': copy it, and send the copy."
+                );
             }
 
             handle = null;
@@ -87,7 +101,9 @@ internal sealed class SourceFile : IDisposable
     {
         if (!TryRead(offset, into))
         {
-            throw new SourceFileException($"'{FullPath}' became shorter while it was sent: what the other side has of it is no whole file; send it again.");
+            throw new SourceFileException(
+                $"'{FullPath}' became shorter while it was sent: what the other side has of it is no whole file; send it again."
+            );
         }
     }
 

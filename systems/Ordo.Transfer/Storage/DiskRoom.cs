@@ -1,6 +1,8 @@
 namespace Ordo.Transfer.Storage;
 
-/// <summary>The room for files: what the disk has free, less a reserve and what is set aside for files on their way.</summary>
+/// <summary>
+/// The room for files: what the disk has free, less a reserve and what is set aside for files on their way.
+/// </summary>
 /// <remarks>Any thread may call it.</remarks>
 /// <param name="options">The directory, and how much of it files may take.</param>
 internal sealed class DiskRoom(InboxOptions options)
@@ -48,7 +50,8 @@ internal sealed class DiskRoom(InboxOptions options)
                 return true;
             }
 
-            problem = $"the disk has no room for {rest} bytes: {Math.Max(0, free - _reserved)} are free beside the {options.Reserve} that stay free";
+            problem =
+                $"the disk has no room for {rest} bytes: {Math.Max(0, free - _reserved)} are free beside the {options.Reserve} that stay free";
             told = $"its disk has no room for {rest} bytes";
             return false;
         }

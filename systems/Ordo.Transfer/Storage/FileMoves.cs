@@ -2,7 +2,9 @@ using System.Runtime.InteropServices;
 
 namespace Ordo.Transfer.Storage;
 
-/// <summary>Gives a file its name in one step that nobody can come between; it never copies, so other file systems are refused.</summary>
+/// <summary>
+/// Gives a file its name in one step that nobody can come between; it never copies, so other file systems are refused.
+/// </summary>
 internal static partial class FileMoves
 {
     /// <summary>AT_FDCWD: paths count from the working directory.</summary>
@@ -44,7 +46,8 @@ internal static partial class FileMoves
             // The C library is older than the call (glibc 2.28).
         }
 
-        // A file system that does not know this flag mostly knows a second name for one file, and a very old one neither.
+        // A file system that does not know this flag mostly knows a second name for one file, and a very old one
+        // neither.
         if (Link(from, to) == 0)
         {
             File.Delete(from);
@@ -76,16 +79,18 @@ internal static partial class FileMoves
     }
 
     /// <summary>What is said where only copying would help.</summary>
-    public static IOException OnOtherFileSystem(string path) => new($"'{path}' is on another file system than the directory: let a receiver of its own write there.");
+    public static IOException OnOtherFileSystem(string path) =>
+        new($"'{path}' is on another file system than the directory: let a receiver of its own write there.");
 
     /// <summary>Whether the last call failed for the name was taken.</summary>
     /// <exception cref="IOException">It failed for the name is on another file system.</exception>
-    private static bool IsTaken(string to) => Marshal.GetLastPInvokeError() switch
-    {
-        Exists => true,
-        OtherFileSystem => throw OnOtherFileSystem(to),
-        _ => false,
-    };
+    private static bool IsTaken(string to) =>
+        Marshal.GetLastPInvokeError() switch
+        {
+            Exists => true,
+            OtherFileSystem => throw OnOtherFileSystem(to),
+            _ => false,
+        };
 
     private static bool TryMoveElsewhere(string from, string to)
     {

@@ -35,12 +35,16 @@ internal readonly partial record struct FileStatus(bool IsRegular, ulong Device,
     /// <summary>S_IFREG.</summary>
     private const int Regular = 0x8000;
 
-    /// <summary>Asks without opening the file, which would wait at a pipe until somebody writes into it; links are followed.</summary>
+    /// <summary>
+    /// Asks without opening the file, which would wait at a pipe until somebody writes into it; links are followed.
+    /// </summary>
     /// <returns>Null where the system does not tell, or there is no such file.</returns>
     public static FileStatus? Of(string path)
     {
         Span<byte> status = stackalloc byte[StatusSize];
-        return OperatingSystem.IsLinux() && Status(CurrentDirectory, path, flags: 0, TypeAndNumber, status) == 0 ? Read(status) : null;
+        return OperatingSystem.IsLinux() && Status(CurrentDirectory, path, flags: 0, TypeAndNumber, status) == 0
+            ? Read(status)
+            : null;
     }
 
     /// <summary>Whether a path leads to a file that is open, and not to another that got its name.</summary>
@@ -56,10 +60,12 @@ internal readonly partial record struct FileStatus(bool IsRegular, ulong Device,
         return Status(file, "", OfHandle, TypeAndNumber, status) == 0 ? Of(path) == Read(status) : File.Exists(path);
     }
 
-    private static FileStatus Read(ReadOnlySpan<byte> status) => new(
-        (MemoryMarshal.Read<ushort>(status[ModeAt..]) & TypeMask) == Regular,
-        MemoryMarshal.Read<ulong>(status[DeviceAt..]),
-        MemoryMarshal.Read<ulong>(status[NumberAt..]));
+    private static FileStatus Read(ReadOnlySpan<byte> status) =>
+        new(
+            (MemoryMarshal.Read<ushort>(status[ModeAt..]) & TypeMask) == Regular,
+            MemoryMarshal.Read<ulong>(status[DeviceAt..]),
+            MemoryMarshal.Read<ulong>(status[NumberAt..])
+        );
 
     [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Status(int directory, string path, int flags, uint mask, Span<byte> status);

@@ -9,13 +9,16 @@ internal readonly record struct WriterAnswer(long Session, string? Name, string?
 
 /// <summary>Writes received files by a thread of its own, so that a slow disk holds up no datagrams.</summary>
 /// <remarks>
-/// One thread tells it what to do, and takes its answers. What waits for the disk is bounded: no file is begun and no bytes are taken
-/// beyond <see cref="MaxWaiting"/>, and a file that was begun can always be finished or dropped. A file is created with its first bytes, or
-/// when it is finished without any: whoever only says that he will send something costs the disk nothing.
+/// One thread tells it what to do, and takes its answers. What waits for the disk is bounded: no file is begun and no
+/// bytes are taken beyond <see cref="MaxWaiting"/>, and a file that was begun can always be finished or dropped. A file
+/// is created with its first bytes, or when it is finished without any: whoever only says that he will send something
+/// costs the disk nothing.
 /// </remarks>
 internal sealed class FileWriter : IDisposable
 {
-    /// <summary>Bytes that may wait for the disk, orders included: some milliseconds at 1 GB/s, and little memory for a process.</summary>
+    /// <summary>
+    /// Bytes that may wait for the disk, orders included: some milliseconds at 1 GB/s, and little memory for a process.
+    /// </summary>
     public const int MaxWaiting = 8 << 20;
 
     /// <summary>What an order takes beside its bytes or its name.</summary>
@@ -83,7 +86,9 @@ internal sealed class FileWriter : IDisposable
     /// <summary>The file is given up and removed. No answer follows, but for one that was on its way.</summary>
     public void Drop(long session) => Add(new Order(Kind.Drop, session, null, null, 0));
 
-    /// <summary>Removes day-old leftovers of broken transfers; when too much waits for the disk, they stay until the next time.</summary>
+    /// <summary>
+    /// Removes day-old leftovers of broken transfers; when too much waits for the disk, they stay until the next time.
+    /// </summary>
     public void RemoveLeftovers()
     {
         var order = new Order(Kind.RemoveLeftovers, 0, null, null, 0);
@@ -218,7 +223,8 @@ internal sealed class FileWriter : IDisposable
 
         public long Length { get; set; }
 
-        public PartialFile Open(Inbox inbox) => _partial ??= inbox.OpenPartial(Name, Guid.NewGuid().ToString("N")[..16]);
+        public PartialFile Open(Inbox inbox) =>
+            _partial ??= inbox.OpenPartial(Name, Guid.NewGuid().ToString("N")[..16]);
 
         public void Delete()
         {

@@ -6,9 +6,9 @@ namespace Ordo.Transfer.Storage;
 
 /// <summary>The directory of received files.</summary>
 /// <remarks>
-/// A file grows under a hidden name that ends in <see cref="SafeName.PartialSuffix"/>, and gets its own once it is whole; a name that is
-/// taken stays with the file that has it, unless overwriting is asked for. No link is followed out of the directory. Any thread may call
-/// it.
+/// A file grows under a hidden name that ends in <see cref="SafeName.PartialSuffix"/>, and gets its own once it is
+/// whole; a name that is taken stays with the file that has it, unless overwriting is asked for. No link is followed
+/// out of the directory. Any thread may call it.
 /// </remarks>
 internal sealed class Inbox
 {
@@ -56,7 +56,9 @@ internal sealed class Inbox
 
     /// <summary>Where a partial file lies.</summary>
     /// <param name="name">The name that it is to get, or its last component.</param>
-    /// <param name="identity">What tells it from others of that name: letters and digits, the same for the same upload.</param>
+    /// <param name="identity">
+    /// What tells it from others of that name: letters and digits, the same for the same upload.
+    /// </param>
     public string PartialPath(string name, string identity)
     {
         var end = $".{identity}{SafeName.PartialSuffix}";
@@ -68,14 +70,18 @@ internal sealed class Inbox
     public PartialFile OpenPartial(string name, string identity) => PartialFile.Create(PartialPath(name, identity));
 
     /// <summary>Opens the partial file of an upload that may go on, or creates it.</summary>
-    /// <returns>Null when somebody else has it, or has put something else there: the upload needs another name.</returns>
+    /// <returns>
+    /// Null when somebody else has it, or has put something else there: the upload needs another name.
+    /// </returns>
     public PartialFile? TryResumePartial(string name, string identity)
     {
         var path = PartialPath(name, identity);
         try
         {
             var there = new FileInfo(path);
-            return there.LinkTarget is not null ? null : there.Exists ? PartialFile.Open(path) : PartialFile.Create(path);
+            return there.LinkTarget is not null ? null
+                : there.Exists ? PartialFile.Open(path)
+                : PartialFile.Create(path);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -85,7 +91,9 @@ internal sealed class Inbox
 
     /// <summary>Makes the folders that a file is to stand in, before its bytes come.</summary>
     /// <param name="components">The name, and the folders before it.</param>
-    /// <exception cref="IOException">One cannot be created, or a file, a link or another file system stands in its place.</exception>
+    /// <exception cref="IOException">
+    /// One cannot be created, or a file, a link or another file system stands in its place.
+    /// </exception>
     public void Prepare(params ReadOnlySpan<string> components)
     {
         var folder = Directory;
@@ -107,7 +115,9 @@ internal sealed class Inbox
 
     /// <summary>Gives a whole file its name, and closes it.</summary>
     /// <param name="components">The name, and the folders before it, which are created.</param>
-    /// <returns>The path it got below the directory, with <c>.1</c>, <c>.2</c>, … behind the name when that was taken.</returns>
+    /// <returns>
+    /// The path it got below the directory, with <c>.1</c>, <c>.2</c>, … behind the name when that was taken.
+    /// </returns>
     /// <exception cref="IOException">It cannot be renamed; the partial file is still there.</exception>
     public string Publish(PartialFile partial, params ReadOnlySpan<string> components)
     {
@@ -151,9 +161,12 @@ internal sealed class Inbox
     /// <summary>Whether a file takes the place of what bears its name: never that of a directory.</summary>
     private bool IsReplaced(string wanted) => _options.Overwrite && !System.IO.Directory.Exists(wanted);
 
-    private static string Numbered(string wanted, int number) => number == 0 ? wanted : string.Create(CultureInfo.InvariantCulture, $"{wanted}.{number}");
+    private static string Numbered(string wanted, int number) =>
+        number == 0 ? wanted : string.Create(CultureInfo.InvariantCulture, $"{wanted}.{number}");
 
-    /// <summary>Brings the new names to the disk, from the directory down: a folder lost in a power cut takes its files along.</summary>
+    /// <summary>
+    /// Brings the new names to the disk, from the directory down: a folder lost in a power cut takes its files along.
+    /// </summary>
     private void FlushFolders(ReadOnlySpan<string> folders)
     {
         var folder = Directory;

@@ -2,7 +2,9 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Ordo.Transfer.Storage;
 
-/// <summary>A file that is being received, under a name of its own, and of this process alone until it is closed.</summary>
+/// <summary>
+/// A file that is being received, under a name of its own, and of this process alone until it is closed.
+/// </summary>
 /// <remarks>It stays when it is disposed of, unless <see cref="Delete"/> is called.</remarks>
 internal sealed class PartialFile : IDisposable
 {
@@ -23,7 +25,8 @@ internal sealed class PartialFile : IDisposable
     /// <summary>Creates it.</summary>
     /// <exception cref="IOException">There is something already, or nothing can be created.</exception>
     /// <exception cref="UnauthorizedAccessException">This user may not.</exception>
-    public static PartialFile Create(string path) => new(path, File.OpenHandle(path, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None));
+    public static PartialFile Create(string path) =>
+        new(path, File.OpenHandle(path, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None));
 
     /// <summary>Opens one that is there.</summary>
     /// <exception cref="IOException">It is not there, or another has it.</exception>
@@ -42,7 +45,9 @@ internal sealed class PartialFile : IDisposable
     }
 
     /// <summary>Writes bytes at a place.</summary>
-    /// <exception cref="IOException">The disk is full, or broken, or its file system takes no file of such a size.</exception>
+    /// <exception cref="IOException">
+    /// The disk is full, or broken, or its file system takes no file of such a size.
+    /// </exception>
     public void Write(long offset, ReadOnlySpan<byte> bytes)
     {
         try
@@ -82,6 +87,9 @@ internal sealed class PartialFile : IDisposable
 
     public void Dispose() => _handle.Dispose();
 
-    /// <summary>The framework takes EFBIG for its caller's mistake (ArgumentOutOfRangeException); here it is the disk's limit.</summary>
-    private static IOException TooLarge(long size, ArgumentException reason) => new($"no file may have more than {size} bytes there", reason);
+    /// <summary>
+    /// The framework takes EFBIG for its caller's mistake (ArgumentOutOfRangeException); here it is the disk's limit.
+    /// </summary>
+    private static IOException TooLarge(long size, ArgumentException reason) =>
+        new($"no file may have more than {size} bytes there", reason);
 }

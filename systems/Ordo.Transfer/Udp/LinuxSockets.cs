@@ -3,7 +3,9 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Ordo.Transfer.Udp;
 
-/// <summary>The calls of Linux for many datagrams at once (sendmmsg(2), recvmmsg(2), udp(7)), laid out as on 64-bit systems.</summary>
+/// <summary>
+/// The calls of Linux for many datagrams at once (sendmmsg(2), recvmmsg(2), udp(7)), laid out as on 64-bit systems.
+/// </summary>
 internal static unsafe partial class LinuxSockets
 {
     /// <summary>AF_INET.</summary>
@@ -15,7 +17,9 @@ internal static unsafe partial class LinuxSockets
     /// <summary>SOL_UDP.</summary>
     public const int LevelUdp = 17;
 
-    /// <summary>UDP_SEGMENT: a message is cut into datagrams of the given size by the system, or by the network card.</summary>
+    /// <summary>
+    /// UDP_SEGMENT: a message is cut into datagrams of the given size by the system, or by the network card.
+    /// </summary>
     public const int UdpSegment = 103;
 
     /// <summary>UDP_GRO: datagrams of one sender and one size come as one message, with their size.</summary>

@@ -8,7 +8,9 @@ using static Ordo.Transfer.Udp.LinuxSockets;
 
 namespace Ordo.Transfer.Udp;
 
-/// <summary>Moves many datagrams with one system call: several messages, each a run of datagrams of one size to one peer.</summary>
+/// <summary>
+/// Moves many datagrams with one system call: several messages, each a run of datagrams of one size to one peer.
+/// </summary>
 internal sealed unsafe class LinuxUdpPort : UdpPort
 {
     /// <summary>Messages of one call.</summary>
@@ -157,7 +159,11 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
         var header = _receiving.Messages + message;
         var control = _receiving.Control(message);
         var size = (int)header->Size;
-        var isRun = header->ControlSize >= (nuint)(sizeof(ControlNumber) - sizeof(int)) && control->Level == LevelUdp && control->Type == UdpGro && control->Value > 0;
+        var isRun =
+            header->ControlSize >= (nuint)(sizeof(ControlNumber) - sizeof(int))
+            && control->Level == LevelUdp
+            && control->Type == UdpGro
+            && control->Value > 0;
         var step = isRun ? control->Value : Math.Max(size, 1);
         for (var at = 0; at < size && count < MaxDatagrams; at += step)
         {
@@ -201,14 +207,18 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
         }
     }
 
-    /// <summary>Makes a message of the run of datagrams that go to one peer and have one size; the last one may be shorter.</summary>
+    /// <summary>
+    /// Makes a message of the run of datagrams that go to one peer and have one size; the last one may be shorter.
+    /// </summary>
     /// <returns>The first datagram behind the run.</returns>
     private int Gather(int message, int first)
     {
         var (start, step, to) = _taken[first];
         var (end, size) = (first + 1, step);
         var limit = _canSegment ? Math.Min(_takenCount, first + MaxSegments) : end;
-        while (end < limit && _taken[end].To == to && _taken[end].Size <= step && size + _taken[end].Size <= MaxDatagram)
+        while (
+            end < limit && _taken[end].To == to && _taken[end].Size <= step && size + _taken[end].Size <= MaxDatagram
+        )
         {
             size += _taken[end].Size;
             if (_taken[end++].Size < step)
@@ -222,7 +232,13 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
         header->ControlSize = 0;
         if (end - first > 1)
         {
-            *_sending.Control(message) = new ControlNumber { Size = ControlNumber.SizeOfShort, Level = LevelUdp, Type = UdpSegment, Value = step };
+            *_sending.Control(message) = new ControlNumber
+            {
+                Size = ControlNumber.SizeOfShort,
+                Level = LevelUdp,
+                Type = UdpSegment,
+                Value = step,
+            };
             header->ControlSize = (nuint)sizeof(ControlNumber);
         }
 
@@ -253,10 +269,15 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
             : new Peer(BinaryPrimitives.ReadUInt128BigEndian(name[8..]), port, MemoryMarshal.Read<uint>(name[24..]));
     }
 
-    /// <summary>The memory of one call. It lies outside the managed heap, since the headers hold its addresses.</summary>
+    /// <summary>
+    /// The memory of one call. It lies outside the managed heap, since the headers hold its addresses.
+    /// </summary>
     private sealed class Batch
     {
-        private readonly byte* _memory = (byte*)NativeMemory.AllocZeroed((nuint)((sizeof(Message) + sizeof(Part) + sizeof(ControlNumber) + NameRoom + MessageRoom) * MaxMessages));
+        private readonly byte* _memory = (byte*)
+            NativeMemory.AllocZeroed(
+                (nuint)((sizeof(Message) + sizeof(Part) + sizeof(ControlNumber) + NameRoom + MessageRoom) * MaxMessages)
+            );
         private readonly Part* _parts;
         private readonly ControlNumber* _controls;
         private readonly byte* _names;
@@ -282,7 +303,13 @@ internal sealed unsafe class LinuxUdpPort : UdpPort
         public Message* Prepare(int index, int start, int size)
         {
             _parts[index] = new Part { Start = Bytes + start, Size = (nuint)size };
-            Messages[index] = new Message { Name = Name(index), Parts = _parts + index, PartCount = 1, Control = (byte*)Control(index) };
+            Messages[index] = new Message
+            {
+                Name = Name(index),
+                Parts = _parts + index,
+                PartCount = 1,
+                Control = (byte*)Control(index),
+            };
             return Messages + index;
         }
 

@@ -28,7 +28,8 @@ internal static class PeerAddress
     {
         Span<byte> bytes = stackalloc byte[16];
         BinaryPrimitives.WriteUInt128BigEndian(bytes, peer.Address);
-        var address = family == AddressFamily.InterNetwork ? new IPAddress(bytes[12..]) : new IPAddress(bytes, peer.Scope);
+        var address =
+            family == AddressFamily.InterNetwork ? new IPAddress(bytes[12..]) : new IPAddress(bytes, peer.Scope);
         return new IPEndPoint(address, peer.Port);
     }
 

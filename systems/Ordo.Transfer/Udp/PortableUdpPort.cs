@@ -4,7 +4,9 @@ using Ordo.Transfer.Machine;
 
 namespace Ordo.Transfer.Udp;
 
-/// <summary>A port by the framework's sockets alone: one call for each datagram, for platforms without batches.</summary>
+/// <summary>
+/// A port by the framework's sockets alone: one call for each datagram, for platforms without batches.
+/// </summary>
 internal sealed class PortableUdpPort : UdpPort
 {
     private readonly byte[] _received = GC.AllocateUninitializedArray<byte>(MaxDatagram);
@@ -26,7 +28,12 @@ internal sealed class PortableUdpPort : UdpPort
     public override void Wait(long microseconds)
     {
         var readable = new List<Socket> { Socket, _waker };
-        Socket.Select(readable, checkWrite: null, checkError: null, microseconds < 0 ? -1 : (int)Math.Min(microseconds, int.MaxValue));
+        Socket.Select(
+            readable,
+            checkWrite: null,
+            checkError: null,
+            microseconds < 0 ? -1 : (int)Math.Min(microseconds, int.MaxValue)
+        );
         if (readable.Contains(_waker))
         {
             _waker.Receive(stackalloc byte[1], SocketFlags.None, out _);
@@ -42,7 +49,12 @@ internal sealed class PortableUdpPort : UdpPort
             _receivedSize = Socket.ReceiveFrom(_received, SocketFlags.None, _from);
             return 1;
         }
-        catch (SocketException nothing) when (nothing.SocketErrorCode is SocketError.WouldBlock or SocketError.ConnectionReset or SocketError.MessageSize)
+        catch (SocketException nothing)
+            when (nothing.SocketErrorCode
+                    is SocketError.WouldBlock
+                        or SocketError.ConnectionReset
+                        or SocketError.MessageSize
+            )
         {
             return 0;
         }

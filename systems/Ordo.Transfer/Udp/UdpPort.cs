@@ -6,15 +6,17 @@ namespace Ordo.Transfer.Udp;
 
 /// <summary>One UDP socket for one thread, which alone sends, receives and waits.</summary>
 /// <remarks>
-/// Only <see cref="Wake"/> may be called by others. Datagrams go and come in batches where the platform can (<see cref="LinuxUdpPort"/>),
-/// one by one elsewhere (<see cref="PortableUdpPort"/>).
+/// Only <see cref="Wake"/> may be called by others. Datagrams go and come in batches where the platform can
+/// (<see cref="LinuxUdpPort"/>), one by one elsewhere (<see cref="PortableUdpPort"/>).
 /// </remarks>
 internal abstract class UdpPort : IDisposable
 {
     /// <summary>The largest datagram of UDP over IPv4: 65 535 bytes less the headers of IP and UDP.</summary>
     public const int MaxDatagram = 65_507;
 
-    /// <summary>Asked of the system, which caps it (net.core.rmem_max): some ms at 1 GB/s, in which the thread may be elsewhere.</summary>
+    /// <summary>
+    /// Asked of the system, which caps it (net.core.rmem_max): some ms at 1 GB/s, in which the thread may be elsewhere.
+    /// </summary>
     private const int SystemBuffer = 4 << 20;
 
     protected UdpPort(Socket socket)
@@ -33,14 +35,21 @@ internal abstract class UdpPort : IDisposable
     public static UdpPort Open(IPEndPoint local)
     {
         var socket = Bind(local);
-        return OperatingSystem.IsLinux() && Environment.Is64BitProcess ? new LinuxUdpPort(socket) : new PortableUdpPort(socket);
+        return OperatingSystem.IsLinux() && Environment.Is64BitProcess
+            ? new LinuxUdpPort(socket)
+            : new PortableUdpPort(socket);
     }
 
     /// <summary>A bound socket that does not block.</summary>
     /// <exception cref="SocketException">The port is taken, or the address is none of this machine.</exception>
     public static Socket Bind(IPEndPoint local)
     {
-        var socket = new Socket(local.AddressFamily, SocketType.Dgram, ProtocolType.Udp) { Blocking = false, ReceiveBufferSize = SystemBuffer, SendBufferSize = SystemBuffer };
+        var socket = new Socket(local.AddressFamily, SocketType.Dgram, ProtocolType.Udp)
+        {
+            Blocking = false,
+            ReceiveBufferSize = SystemBuffer,
+            SendBufferSize = SystemBuffer,
+        };
         try
         {
             socket.Bind(local);
@@ -53,7 +62,9 @@ internal abstract class UdpPort : IDisposable
         }
     }
 
-    /// <summary>Has too large datagrams dropped, not cut in pieces, so that the sender finds the size that passes (RFC 8899).</summary>
+    /// <summary>
+    /// Has too large datagrams dropped, not cut in pieces, so that the sender finds the size that passes (RFC 8899).
+    /// </summary>
     public virtual void ForbidFragments()
     {
         if (Local.AddressFamily == AddressFamily.InterNetwork)
@@ -77,7 +88,9 @@ internal abstract class UdpPort : IDisposable
     /// <param name="index">0 to what it returned, less one.</param>
     public abstract ReadOnlySpan<byte> Received(int index, out Peer from);
 
-    /// <summary>Room for the next datagram, valid until the next call; <see cref="Flush"/> sends it, or a full batch does.</summary>
+    /// <summary>
+    /// Room for the next datagram, valid until the next call; <see cref="Flush"/> sends it, or a full batch does.
+    /// </summary>
     /// <param name="size">At most <see cref="MaxDatagram"/> bytes; all of them are sent.</param>
     public abstract Span<byte> Take(int size, Peer to);
 

@@ -15,11 +15,20 @@ internal static class GrpcCommand
             "grpc",
             "Serves reverse, split and isprime over gRPC, to clients of any language. Ctrl-C ends it.",
             "ordo work grpc 7720",
-            "ordo work grpc 7720 --host 0.0.0.0")
+            "ordo work grpc 7720 --host 0.0.0.0"
+        )
         {
-            port, host,
+            port,
+            host,
         };
-        verb.SetAction((parsed, stop) => RunAsync(new IPEndPoint(parsed.GetRequiredValue(host), parsed.GetRequiredValue(port)), parsed.InvocationConfiguration.Output, stop));
+        verb.SetAction(
+            (parsed, stop) =>
+                RunAsync(
+                    new IPEndPoint(parsed.GetRequiredValue(host), parsed.GetRequiredValue(port)),
+                    parsed.InvocationConfiguration.Output,
+                    stop
+                )
+        );
         return verb;
     }
 

@@ -4,20 +4,25 @@ using System.Net;
 
 namespace Ordo.Workers.Commands;
 
-/// <summary>Where a server listens and where a client asks, each with its limits in the line that refuses a wrong value.</summary>
+/// <summary>
+/// Where a server listens and where a client asks, each with its limits in the line that refuses a wrong value.
+/// </summary>
 internal static class ServerArguments
 {
     /// <summary>This machine, as it calls itself.</summary>
     public const string Localhost = "localhost";
 
-    /// <summary>Where a server listens. No name is looked up: what one stands for is not the server's to choose.</summary>
-    public static Option<IPAddress> Host() => new("--host")
-    {
-        Description = $"The address to listen on; 0.0.0.0 is all of the machine. Default {IPAddress.Loopback}.",
-        HelpName = "IP",
-        DefaultValueFactory = _ => IPAddress.Loopback,
-        CustomParser = ParseHost,
-    };
+    /// <summary>
+    /// Where a server listens. No name is looked up: what one stands for is not the server's to choose.
+    /// </summary>
+    public static Option<IPAddress> Host() =>
+        new("--host")
+        {
+            Description = $"The address to listen on; 0.0.0.0 is all of the machine. Default {IPAddress.Loopback}.",
+            HelpName = "IP",
+            DefaultValueFactory = _ => IPAddress.Loopback,
+            CustomParser = ParseHost,
+        };
 
     private static IPAddress? ParseHost(ArgumentResult result)
     {

@@ -23,15 +23,25 @@ internal static class TcpClientCommand
             "tcp-client",
             "Asks a server of primes over TCP, of ours or of another implementation, about numbers one after the other. Exit code 1 when the server is not there or leaves.",
             "ordo work tcp-client 127.0.0.1:7700",
-            "ordo work tcp-client 127.0.0.1:7700 2 10 9223372036854775783")
+            "ordo work tcp-client 127.0.0.1:7700 2 10 9223372036854775783"
+        )
         {
-            server, numbers,
+            server,
+            numbers,
         };
-        verb.SetAction(async (parsed, _) =>
-        {
-            var asked = parsed.GetValue(numbers) is { Count: > 0 } given ? given : PrimeClient.PublishedNumbers;
-            return await PrimeClient.RunAsync(parsed.GetRequiredValue(server), asked, parsed.InvocationConfiguration.Output) ? 0 : CommandException.Failed;
-        });
+        verb.SetAction(
+            async (parsed, _) =>
+            {
+                var asked = parsed.GetValue(numbers) is { Count: > 0 } given ? given : PrimeClient.PublishedNumbers;
+                return await PrimeClient.RunAsync(
+                    parsed.GetRequiredValue(server),
+                    asked,
+                    parsed.InvocationConfiguration.Output
+                )
+                    ? 0
+                    : CommandException.Failed;
+            }
+        );
         return verb;
     }
 

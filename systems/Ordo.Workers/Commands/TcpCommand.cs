@@ -13,30 +13,49 @@ internal static class TcpCommand
     public static Verb Create()
     {
         var port = VerbOptions.Port("Where to listen.");
-        var workers = VerbOptions.Number("--workers", $"How many threads, each of which serves one client at a time. Default {PrimeServerOptions.DefaultWorkers}.", PrimeServerOptions.MinWorkers, PrimeServerOptions.MaxWorkers);
+        var workers = VerbOptions.Number(
+            "--workers",
+            $"How many threads, each of which serves one client at a time. Default {PrimeServerOptions.DefaultWorkers}.",
+            PrimeServerOptions.MinWorkers,
+            PrimeServerOptions.MaxWorkers
+        );
         var host = ServerArguments.Host();
         var full = new Option<bool>("--full") { Description = "Put the number in front of the answer: '7 is prime'." };
-        var lines = new Option<bool>("--lines") { Description = "End each answer with a new line, which the existing clients do not expect." };
-        var binary = new Option<bool>("--binary") { Description = "Take each number as four bytes, the highest first, instead of text." };
+        var lines = new Option<bool>("--lines")
+        {
+            Description = "End each answer with a new line, which the existing clients do not expect.",
+        };
+        var binary = new Option<bool>("--binary")
+        {
+            Description = "Take each number as four bytes, the highest first, instead of text.",
+        };
         var verb = new Verb(
             "tcp",
             "Tells over TCP which numbers are prime: decimal text in, 'is prime' or 'is not prime' out. Clients beyond the workers wait for their turn. Ctrl-C ends it.",
             "ordo work tcp 7700",
-            "ordo work tcp 7700 --workers 8 --full")
+            "ordo work tcp 7700 --workers 8 --full"
+        )
         {
-            port, workers, host, full, lines, binary,
+            port,
+            workers,
+            host,
+            full,
+            lines,
+            binary,
         };
-        verb.SetAction((parsed, _) =>
-        {
-            var address = new IPEndPoint(parsed.GetRequiredValue(host), parsed.GetRequiredValue(port));
-            var options = new PrimeServerOptions(address)
+        verb.SetAction(
+            (parsed, _) =>
             {
-                Workers = (int)(parsed.GetValue(workers) ?? PrimeServerOptions.DefaultWorkers),
-                IsBinary = parsed.GetValue(binary),
-                Style = new AnswerStyle(parsed.GetValue(full), parsed.GetValue(lines)),
-            };
-            return RunAsync(options, parsed.InvocationConfiguration.Output);
-        });
+                var address = new IPEndPoint(parsed.GetRequiredValue(host), parsed.GetRequiredValue(port));
+                var options = new PrimeServerOptions(address)
+                {
+                    Workers = (int)(parsed.GetValue(workers) ?? PrimeServerOptions.DefaultWorkers),
+                    IsBinary = parsed.GetValue(binary),
+                    Style = new AnswerStyle(parsed.GetValue(full), parsed.GetValue(lines)),
+                };
+                return RunAsync(options, parsed.InvocationConfiguration.Output);
+            }
+        );
         return verb;
     }
 
@@ -58,13 +77,17 @@ internal static class TcpCommand
         }
         catch (SocketException failure)
         {
-            throw new CommandException(failure.SocketErrorCode switch
-            {
-                SocketError.AddressAlreadyInUse => $"{options.Address} is taken: stop what listens there, or choose another port.",
-                SocketError.AccessDenied => $"{options.Address} is not for everybody: choose a port from 1024.",
-                SocketError.AddressNotAvailable => $"{options.Address.Address} is no address of this machine: choose another --host.",
-                _ => $"{options.Address}: {failure.Message}.",
-            });
+            throw new CommandException(
+                failure.SocketErrorCode switch
+                {
+                    SocketError.AddressAlreadyInUse =>
+                        $"{options.Address} is taken: stop what listens there, or choose another port.",
+                    SocketError.AccessDenied => $"{options.Address} is not for everybody: choose a port from 1024.",
+                    SocketError.AddressNotAvailable =>
+                        $"{options.Address.Address} is no address of this machine: choose another --host.",
+                    _ => $"{options.Address}: {failure.Message}.",
+                }
+            );
         }
     }
 }

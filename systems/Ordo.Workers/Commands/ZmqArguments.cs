@@ -4,16 +4,19 @@ using Ordo.CommandLine;
 
 namespace Ordo.Workers.Commands;
 
-/// <summary>Arguments and options that the verbs of ZeroMQ share, each with its limits in the line that refuses a wrong value.</summary>
+/// <summary>
+/// Arguments and options that the verbs of ZeroMQ share, each with its limits in the line that refuses a wrong value.
+/// </summary>
 internal static class ZmqArguments
 {
-    public static Option<string> BrokerHost() => new("--host")
-    {
-        Description = $"The host of the broker. Default {ServerArguments.Localhost}.",
-        HelpName = "HOST",
-        DefaultValueFactory = _ => ServerArguments.Localhost,
-        CustomParser = ParseHost,
-    };
+    public static Option<string> BrokerHost() =>
+        new("--host")
+        {
+            Description = $"The host of the broker. Default {ServerArguments.Localhost}.",
+            HelpName = "HOST",
+            DefaultValueFactory = _ => ServerArguments.Localhost,
+            CustomParser = ParseHost,
+        };
 
     /// <summary>An address of IPv6 may stand in brackets; they are no part of it.</summary>
     private static string? ParseHost(ArgumentResult result)

@@ -4,7 +4,9 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Commands;
 
-/// <summary><c>ordo work zmq broker P1 P2 P3 P4</c>: takes lines of clients, and hands them to the workers or to all clients.</summary>
+/// <summary>
+/// <c>ordo work zmq broker P1 P2 P3 P4</c>: takes lines of clients, and hands them to the workers or to all clients.
+/// </summary>
 internal static class ZmqBrokerCommand
 {
     public static Verb Create()
@@ -19,24 +21,38 @@ internal static class ZmqBrokerCommand
             "broker",
             "Runs a broker: a line that begins with isprime or gcd goes to the workers, every other line to all clients. Ctrl-C ends it.",
             "ordo work zmq broker 5000 5001 5002 5003",
-            "ordo work zmq broker 5000 5001 5002 5003 --host 0.0.0.0 --echo-all")
+            "ordo work zmq broker 5000 5001 5002 5003 --host 0.0.0.0 --echo-all"
+        )
         {
-            clientInputs, clientOutputs, workerInputs, workerOutputs, host, echoAll,
+            clientInputs,
+            clientOutputs,
+            workerInputs,
+            workerOutputs,
+            host,
+            echoAll,
         };
-        verb.SetAction((parsed, _) => RunAsync(
-            new BrokerPorts(
-                $"{parsed.GetRequiredValue(host)}",
-                parsed.GetRequiredValue(clientInputs),
-                parsed.GetRequiredValue(clientOutputs),
-                parsed.GetRequiredValue(workerInputs),
-                parsed.GetRequiredValue(workerOutputs)),
-            parsed.GetValue(echoAll)));
+        verb.SetAction(
+            (parsed, _) =>
+                RunAsync(
+                    new BrokerPorts(
+                        $"{parsed.GetRequiredValue(host)}",
+                        parsed.GetRequiredValue(clientInputs),
+                        parsed.GetRequiredValue(clientOutputs),
+                        parsed.GetRequiredValue(workerInputs),
+                        parsed.GetRequiredValue(workerOutputs)
+                    ),
+                    parsed.GetValue(echoAll)
+                )
+        );
         return verb;
     }
 
     private static async Task<int> RunAsync(BrokerPorts ports, bool echoesAll)
     {
-        if (new HashSet<int>([ports.ClientInputs, ports.ClientOutputs, ports.WorkerInputs, ports.WorkerOutputs]).Count < 4)
+        if (
+            new HashSet<int>([ports.ClientInputs, ports.ClientOutputs, ports.WorkerInputs, ports.WorkerOutputs]).Count
+            < 4
+        )
         {
             throw new CommandException("the four ports must differ.", CommandException.Usage);
         }
@@ -45,7 +61,9 @@ internal static class ZmqBrokerCommand
         await using var printer = new LinePrinter(Console.Out);
         using var broker = new BrokerHost(ports, echoesAll, printer.Print, TimeProvider.System);
         using var stop = new StopSignals(broker.Stop);
-        ErrorLine.Tell($"the broker listens on {ports.Host}: {ports.ClientInputs} {ports.ClientOutputs} {ports.WorkerInputs} {ports.WorkerOutputs}.");
+        ErrorLine.Tell(
+            $"the broker listens on {ports.Host}: {ports.ClientInputs} {ports.ClientOutputs} {ports.WorkerInputs} {ports.WorkerOutputs}."
+        );
         broker.Run();
         return 0;
     }

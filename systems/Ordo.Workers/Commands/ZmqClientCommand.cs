@@ -15,20 +15,29 @@ internal static class ZmqClientCommand
             "client",
             "Reads lines and sends them to a broker; shows what the broker publishes. 'isprime N' and 'gcd A B' are requests, every other line is for all clients. Ctrl-C ends it. Exit code 1 when the input ended and something of it was not taken.",
             "ordo work zmq client 5000 5001",
-            "echo isprime 11 | ordo work zmq client 5000 5001")
+            "echo isprime 11 | ordo work zmq client 5000 5001"
+        )
         {
-            inputs, outputs, host,
+            inputs,
+            outputs,
+            host,
         };
-        verb.SetAction(parsed => Run(
-            ZmqEndpoint.Tcp(parsed.GetRequiredValue(host), parsed.GetRequiredValue(inputs)),
-            ZmqEndpoint.Tcp(parsed.GetRequiredValue(host), parsed.GetRequiredValue(outputs))));
+        verb.SetAction(parsed =>
+            Run(
+                ZmqEndpoint.Tcp(parsed.GetRequiredValue(host), parsed.GetRequiredValue(inputs)),
+                ZmqEndpoint.Tcp(parsed.GetRequiredValue(host), parsed.GetRequiredValue(outputs))
+            )
+        );
         return verb;
     }
 
     private static int Run(string inputs, string outputs)
     {
         LibzmqLibrary.Require();
-        var console = new ClientConsole(Console.Out, isTerminal: !Console.IsInputRedirected && !Console.IsOutputRedirected);
+        var console = new ClientConsole(
+            Console.Out,
+            isTerminal: !Console.IsInputRedirected && !Console.IsOutputRedirected
+        );
         using var client = new ClientHost(inputs, outputs, Console.In, console, ErrorLine.Tell, TimeProvider.System);
         using var stop = new StopSignals(client.Stop);
         client.Run();

@@ -21,14 +21,20 @@ internal static class ZmqWorkerCommand
         var verb = new Verb(
             name,
             $"Runs a worker that answers the requests '{request}' of a broker. Ctrl-C ends it.",
-            $"ordo work zmq {name} 5002 5003")
+            $"ordo work zmq {name} 5002 5003"
+        )
         {
-            inputs, outputs, host,
+            inputs,
+            outputs,
+            host,
         };
-        verb.SetAction(parsed => Run(
-            ZmqEndpoint.Tcp(parsed.GetRequiredValue(host), parsed.GetRequiredValue(inputs)),
-            ZmqEndpoint.Tcp(parsed.GetRequiredValue(host), parsed.GetRequiredValue(outputs)),
-            keyword));
+        verb.SetAction(parsed =>
+            Run(
+                ZmqEndpoint.Tcp(parsed.GetRequiredValue(host), parsed.GetRequiredValue(inputs)),
+                ZmqEndpoint.Tcp(parsed.GetRequiredValue(host), parsed.GetRequiredValue(outputs)),
+                keyword
+            )
+        );
         return verb;
     }
 

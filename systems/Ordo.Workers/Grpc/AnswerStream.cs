@@ -10,7 +10,9 @@ internal static class AnswerStream
 
     private static readonly WriteOptions WithTheNext = new(WriteFlags.BufferHint);
 
-    /// <summary>Answers until the client has sent its last request; answers travel together while further requests wait.</summary>
+    /// <summary>
+    /// Answers until the client has sent its last request; answers travel together while further requests wait.
+    /// </summary>
     /// <param name="answer">Makes an answer; it may be the same object each time.</param>
     /// <param name="client">Is cancelled when the client is gone.</param>
     /// <param name="stopping">Ends the stream as UNAVAILABLE although the client may send more.</param>
@@ -19,7 +21,8 @@ internal static class AnswerStream
         IServerStreamWriter<TResponse> answers,
         Func<TRequest, TResponse> answer,
         CancellationToken client,
-        CancellationToken stopping)
+        CancellationToken stopping
+    )
     {
         try
         {

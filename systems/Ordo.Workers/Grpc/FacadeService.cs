@@ -6,7 +6,9 @@ using Ordo.Workers.Machine.Texts;
 
 namespace Ordo.Workers.Grpc;
 
-/// <summary><c>Service</c>: the same work for clients of another implementation (facade.proto is the reference).</summary>
+/// <summary>
+/// <c>Service</c>: the same work for clients of another implementation (facade.proto is the reference).
+/// </summary>
 internal sealed class FacadeService(CancellationToken stopping) : Service.ServiceBase
 {
     public override Task<Text> reverse(Text request, ServerCallContext context) =>
@@ -19,8 +21,17 @@ internal sealed class FacadeService(CancellationToken stopping) : Service.Servic
     }
 
     public override Task isprime(
-        IAsyncStreamReader<Number> requestStream, IServerStreamWriter<IsPrimeResponse> responseStream, ServerCallContext context) =>
-        AnswerStream.RunAsync(requestStream, responseStream, number => Answer(number.Number_), context.CancellationToken, stopping);
+        IAsyncStreamReader<Number> requestStream,
+        IServerStreamWriter<IsPrimeResponse> responseStream,
+        ServerCallContext context
+    ) =>
+        AnswerStream.RunAsync(
+            requestStream,
+            responseStream,
+            number => Answer(number.Number_),
+            context.CancellationToken,
+            stopping
+        );
 
     /// <summary>The answer in both forms: field 1 is a number or a text, by client; each skips the other.</summary>
     internal static IsPrimeResponse Answer(int number)

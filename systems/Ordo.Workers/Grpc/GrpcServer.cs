@@ -17,9 +17,15 @@ internal sealed class GrpcServer : IAsyncDisposable
 
     /// <summary>Listens.</summary>
     /// <param name="address">Where; port 0 is any that is free.</param>
-    /// <param name="closeTimeout">How long clients have at the end to take what is on its way to them. Default 2 s.</param>
+    /// <param name="closeTimeout">
+    /// How long clients have at the end to take what is on its way to them. Default 2 s.
+    /// </param>
     /// <exception cref="PortException">The port cannot be listened on.</exception>
-    public static async Task<GrpcServer> StartAsync(IPEndPoint address, CancellationToken cancellation, TimeSpan? closeTimeout = null)
+    public static async Task<GrpcServer> StartAsync(
+        IPEndPoint address,
+        CancellationToken cancellation,
+        TimeSpan? closeTimeout = null
+    )
     {
         var port = new ServerPorts(closeTimeout: closeTimeout ?? DefaultCloseTimeout);
         port.ListenGrpc(address);

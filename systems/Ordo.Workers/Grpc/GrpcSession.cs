@@ -13,19 +13,24 @@ namespace Ordo.Workers.Grpc;
 /// It outlives wrong lines and servers that are not there: they are asked again with the next line.
 /// </summary>
 /// <param name="tell">Is told, in one line each, what has no answer.</param>
-internal sealed class GrpcSession(HostAndPort server, TextReader input, TextWriter output, Action<string> tell) : IDisposable
+internal sealed class GrpcSession(HostAndPort server, TextReader input, TextWriter output, Action<string> tell)
+    : IDisposable
 {
     private const string Prompt = ">";
     private const string ShuttingDown = "Shutting down";
     private const string Blank = " ";
 
-    /// <summary>How long the answer to a text may take; numbers have no limit, since some servers divide by all of them.</summary>
+    /// <summary>
+    /// How long the answer to a text may take; numbers have no limit, since some servers divide by all of them.
+    /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private readonly GrpcChannel _channel = ServerChannel.To(server.ToUri());
 
     /// <summary>Runs until <c>exit</c>, the end of the input, or the token.</summary>
-    /// <returns>False when the input ended and a line of it has no answer; a user who ends it knows what came.</returns>
+    /// <returns>
+    /// False when the input ended and a line of it has no answer; a user who ends it knows what came.
+    /// </returns>
     public async Task<bool> RunAsync(CancellationToken stop)
     {
         var isAnswered = await ConverseAsync(stop);
@@ -57,7 +62,8 @@ internal sealed class GrpcSession(HostAndPort server, TextReader input, TextWrit
 
             return isAnswered;
         }
-        catch (Exception failure) when (failure is OperationCanceledException or RpcException && stop.IsCancellationRequested)
+        catch (Exception failure)
+            when (failure is OperationCanceledException or RpcException && stop.IsCancellationRequested)
         {
             // It ends as it does by `exit`; the prompt stays on a line of its own.
             output.WriteLine();
@@ -71,7 +77,12 @@ internal sealed class GrpcSession(HostAndPort server, TextReader input, TextWrit
         output.Flush();
 
         // The console's reader hears of no token, and waits as long as its user does.
-        var reading = Task.Factory.StartNew(input.ReadLine, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        var reading = Task.Factory.StartNew(
+            input.ReadLine,
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
         return await reading.WaitAsync(stop);
     }
 
@@ -85,14 +96,16 @@ internal sealed class GrpcSession(HostAndPort server, TextReader input, TextWrit
 
         try
         {
-            await (line switch
-            {
-                WorkLine.Nothing => Task.CompletedTask,
-                WorkLine.Reverse reverse => ReverseAsync(reverse.Text, stop),
-                WorkLine.Split split => SplitAsync(split.Text, stop),
-                WorkLine.IsPrime asked => AskPrimesAsync(asked.Numbers, stop),
-                _ => throw new InvalidOperationException($"No answer to {line}."),
-            });
+            await (
+                line switch
+                {
+                    WorkLine.Nothing => Task.CompletedTask,
+                    WorkLine.Reverse reverse => ReverseAsync(reverse.Text, stop),
+                    WorkLine.Split split => SplitAsync(split.Text, stop),
+                    WorkLine.IsPrime asked => AskPrimesAsync(asked.Numbers, stop),
+                    _ => throw new InvalidOperationException($"No answer to {line}."),
+                }
+            );
         }
         catch (RpcException failure) when (!stop.IsCancellationRequested)
         {

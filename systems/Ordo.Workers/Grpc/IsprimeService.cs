@@ -8,8 +8,18 @@ namespace Ordo.Workers.Grpc;
 internal sealed class IsprimeService(CancellationToken stopping) : Isprime.IsprimeBase
 {
     public override Task isprime(
-        IAsyncStreamReader<isprime_input> requestStream, IServerStreamWriter<isprime_output> responseStream, ServerCallContext context) =>
-        AnswerStream.RunAsync(requestStream, responseStream, number => Answer(number.Num), context.CancellationToken, stopping);
+        IAsyncStreamReader<isprime_input> requestStream,
+        IServerStreamWriter<isprime_output> responseStream,
+        ServerCallContext context
+    ) =>
+        AnswerStream.RunAsync(
+            requestStream,
+            responseStream,
+            number => Answer(number.Num),
+            context.CancellationToken,
+            stopping
+        );
 
-    internal static isprime_output Answer(int number) => new() { Text = Primality.IsPrime(number) ? $"{number} is prime" : $"{number} is not prime" };
+    internal static isprime_output Answer(int number) =>
+        new() { Text = Primality.IsPrime(number) ? $"{number} is prime" : $"{number} is not prime" };
 }

@@ -7,10 +7,13 @@ namespace Ordo.Workers.Grpc;
 internal static class SplitText
 {
     /// <summary>The parts of a text, empty ones among them.</summary>
-    /// <exception cref="RpcException">There is no delimiter, or there are more than <see cref="WorkLimits.MaxParts"/> parts.</exception>
+    /// <exception cref="RpcException">
+    /// There is no delimiter, or there are more than <see cref="WorkLimits.MaxParts"/> parts.
+    /// </exception>
     public static string[] Into(string text, string delimiter)
     {
-        // They are counted before the first of them is made: a text of blanks alone would cost many times its own length.
+        // They are counted before the first of them is made: a text of blanks alone would cost many times its own
+        // length.
         if (delimiter.Length > 0 && text.AsSpan().Count(delimiter) >= WorkLimits.MaxParts)
         {
             var advice = $"the text has more than {WorkLimits.MaxParts} parts: split it in pieces";
@@ -19,6 +22,8 @@ internal static class SplitText
 
         return TextWork.TrySplit(text, delimiter, out var parts)
             ? parts
-            : throw new RpcException(new Status(StatusCode.InvalidArgument, "the delimiter is empty: name what stands between the parts"));
+            : throw new RpcException(
+                new Status(StatusCode.InvalidArgument, "the delimiter is empty: name what stands between the parts")
+            );
     }
 }

@@ -5,17 +5,36 @@ using Ordo.Machine;
 
 namespace Ordo.Workers.Tcp;
 
-/// <summary>Asks a server about numbers, one after the other over one connection, and prints the answers (specs/s05 §3).</summary>
+/// <summary>
+/// Asks a server about numbers, one after the other over one connection, and prints the answers (specs/s05 §3).
+/// </summary>
 internal static class PrimeClient
 {
     /// <summary>The numbers of the specification, in its order.</summary>
     public static IReadOnlyList<long> PublishedNumbers { get; } =
-        [15492781, 15492787, 15492803, 15492811, 15492810, 15492833, 15492859, 15502547, 15520301, 15527509, 15522343, 1550784];
+    [
+        15492781,
+        15492787,
+        15492803,
+        15492811,
+        15492810,
+        15492833,
+        15492859,
+        15502547,
+        15520301,
+        15527509,
+        15522343,
+        1550784,
+    ];
 
-    /// <summary>After such a silence, which a queue may cause, the system asks each second whether the other machine is there.</summary>
+    /// <summary>
+    /// After such a silence, which a queue may cause, the system asks each second whether the other machine is there.
+    /// </summary>
     private const int AskAfterSeconds = 5;
 
-    /// <summary>A server that listens accepts within milliseconds; where nobody answers, the system would try for minutes.</summary>
+    /// <summary>
+    /// A server that listens accepts within milliseconds; where nobody answers, the system would try for minutes.
+    /// </summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
     private const int MaxAnswerBytes = 1024; // As much as the published clients take.
@@ -34,13 +53,16 @@ internal static class PrimeClient
             foreach (var number in numbers)
             {
                 var answer = Ask(socket, number);
-                output.WriteLine(answer.StartsWith($"{number} ", StringComparison.Ordinal) ? answer : $"{number} {answer}");
+                output.WriteLine(
+                    answer.StartsWith($"{number} ", StringComparison.Ordinal) ? answer : $"{number} {answer}"
+                );
             }
 
             output.WriteLine("Completed");
             return true;
         }
-        catch (Exception failure) when (failure is SocketException or OperationCanceledException or EndOfStreamException)
+        catch (Exception failure)
+            when (failure is SocketException or OperationCanceledException or EndOfStreamException)
         {
             output.WriteLine("Server is unavaliable"); // Spelt as it was published.
             return false;
@@ -82,8 +104,13 @@ internal static class PrimeClient
 
             length += more;
             text = Encoding.UTF8.GetString(incoming, 0, length).Trim(); // The new line of the answer before may stand first.
-        }
-        while (length < MaxAnswerBytes && (text.Length == 0 || (!text.EndsWith(" prime", StringComparison.Ordinal) && socket.Poll(Silence, SelectMode.SelectRead))));
+        } while (
+            length < MaxAnswerBytes
+            && (
+                text.Length == 0
+                || (!text.EndsWith(" prime", StringComparison.Ordinal) && socket.Poll(Silence, SelectMode.SelectRead))
+            )
+        );
         return PlainLine.Of(text);
     }
 }

@@ -5,7 +5,9 @@ using Ordo.Workers.Machine.Framing;
 
 namespace Ordo.Workers.Tcp;
 
-/// <summary>One client and the worker that serves it: one send answers everything that one piece of bytes completes.</summary>
+/// <summary>
+/// One client and the worker that serves it: one send answers everything that one piece of bytes completes.
+/// </summary>
 internal sealed class PrimeConversation(Socket client, IRequestFraming framing, AnswerStyle style)
 {
     /// <summary>What is received at once, and about what is sent at once: some thousand requests.</summary>
@@ -16,7 +18,9 @@ internal sealed class PrimeConversation(Socket client, IRequestFraming framing, 
 
     private static Instant Now => new(TimeProvider.System.GetElapsedTime(0).Ticks / TimeSpan.TicksPerMicrosecond);
 
-    /// <summary>Answers until the client sends no more, or until the stop, with which the socket is shut down.</summary>
+    /// <summary>
+    /// Answers until the client sends no more, or until the stop, with which the socket is shut down.
+    /// </summary>
     /// <exception cref="SocketException">The connection broke.</exception>
     public void Run(CancellationToken stop)
     {
@@ -25,8 +29,7 @@ internal sealed class PrimeConversation(Socket client, IRequestFraming framing, 
         {
             isOpen = Receive();
             Answer(stop);
-        }
-        while (isOpen && !stop.IsCancellationRequested);
+        } while (isOpen && !stop.IsCancellationRequested);
     }
 
     /// <summary>Waits for bytes, or for the moment at which their absence means something.</summary>
@@ -50,7 +53,9 @@ internal sealed class PrimeConversation(Socket client, IRequestFraming framing, 
         return true;
     }
 
-    /// <summary>Whether something comes until the framing's deadline, rounded up to milliseconds so that none is spent spinning.</summary>
+    /// <summary>
+    /// Whether something comes until the framing's deadline, rounded up to milliseconds so that none is spent spinning.
+    /// </summary>
     private bool IsMorePending()
     {
         var milliseconds = Math.Max(0, Math.Ceiling((framing.Deadline - Now).TotalMilliseconds));
@@ -73,7 +78,7 @@ internal sealed class PrimeConversation(Socket client, IRequestFraming framing, 
 
     private void Send()
     {
-        for (var left = _answers.WrittenSpan; !left.IsEmpty;)
+        for (var left = _answers.WrittenSpan; !left.IsEmpty; )
         {
             left = left[client.Send(left)..];
         }

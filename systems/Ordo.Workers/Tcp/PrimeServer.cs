@@ -8,25 +8,35 @@ namespace Ordo.Workers.Tcp;
 
 /// <summary>Tells over TCP which numbers are prime (specs/s05).</summary>
 /// <remarks>
-/// One thread accepts and queues; worker threads take a connection each and serve it until it ends. Every other face of Ordo stands on
-/// Kestrel, where no connection has a thread; here the threads and the queue that they block on are what the specification asks for, so
-/// these are plain sockets.
+/// One thread accepts and queues; worker threads take a connection each and serve it until it ends. Every other face of
+/// Ordo stands on Kestrel, where no connection has a thread; here the threads and the queue that they block on are what
+/// the specification asks for, so these are plain sockets.
 /// </remarks>
 internal sealed class PrimeServer : IDisposable
 {
-    /// <summary>Connections that wait for a worker, each with a descriptor and buffers; others wait in the kernel's queue.</summary>
+    /// <summary>
+    /// Connections that wait for a worker, each with a descriptor and buffers; others wait in the kernel's queue.
+    /// </summary>
     private const int MaxWaiting = 1024;
 
-    /// <summary>Connections that the kernel holds until they are accepted: a burst of clients, not a lasting state.</summary>
+    /// <summary>
+    /// Connections that the kernel holds until they are accepted: a burst of clients, not a lasting state.
+    /// </summary>
     private const int MaxUnaccepted = 512;
 
-    /// <summary>How long to leave the port alone when the next connection cannot be had, as when no descriptor is free.</summary>
+    /// <summary>
+    /// How long to leave the port alone when the next connection cannot be had, as when no descriptor is free.
+    /// </summary>
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>A client that takes less than one send of answers, some 16 KB, in this time is given up: it holds up memory.</summary>
+    /// <summary>
+    /// A client that takes less than one send of answers, some 16 KB, in this time is given up: it holds up memory.
+    /// </summary>
     private const int SendTimeoutMs = 30_000;
 
-    /// <summary>After such a silence the system asks whether the other machine is there: one that vanished frees its worker.</summary>
+    /// <summary>
+    /// After such a silence the system asks whether the other machine is there: one that vanished frees its worker.
+    /// </summary>
     private const int AskAfterSeconds = 60;
 
     private readonly PrimeServerOptions _options;
@@ -62,7 +72,9 @@ internal sealed class PrimeServer : IDisposable
         }
     }
 
-    /// <summary>Accepts on the calling thread until told to stop; when it returns, all connections and workers have ended.</summary>
+    /// <summary>
+    /// Accepts on the calling thread until told to stop; when it returns, all connections and workers have ended.
+    /// </summary>
     public void Run(CancellationToken stop)
     {
         WarmUp();
@@ -94,7 +106,9 @@ internal sealed class PrimeServer : IDisposable
 
     public void Dispose() => _listener.Dispose();
 
-    /// <summary>Answers once for nobody, so that the runtime has its files open before clients take the last descriptor.</summary>
+    /// <summary>
+    /// Answers once for nobody, so that the runtime has its files open before clients take the last descriptor.
+    /// </summary>
     private void WarmUp()
     {
         using var one = new Socket(_options.Address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
@@ -107,7 +121,14 @@ internal sealed class PrimeServer : IDisposable
 
     private List<Thread> StartWorkers(BlockingCollection<Socket> waiting, CancellationToken stop)
     {
-        var workers = Enumerable.Range(1, _options.Workers).Select(number => new Thread(() => Work(waiting, stop)) { Name = $"prime worker {number}", IsBackground = true }).ToList();
+        var workers = Enumerable
+            .Range(1, _options.Workers)
+            .Select(number => new Thread(() => Work(waiting, stop))
+            {
+                Name = $"prime worker {number}",
+                IsBackground = true,
+            })
+            .ToList();
         workers.ForEach(worker => worker.Start());
         return workers;
     }
@@ -131,11 +152,13 @@ internal sealed class PrimeServer : IDisposable
         {
             return _listener.Accept();
         }
-        catch (Exception failure) when (stop.IsCancellationRequested && failure is SocketException or ObjectDisposedException)
+        catch (Exception failure)
+            when (stop.IsCancellationRequested && failure is SocketException or ObjectDisposedException)
         {
             // The stop closed the port.
         }
-        catch (SocketException failure) when (failure.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
+        catch (SocketException failure)
+            when (failure.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
         {
             // The client was gone before it was accepted.
         }
@@ -186,7 +209,11 @@ internal sealed class PrimeServer : IDisposable
             try
             {
                 Prepare(client);
-                new PrimeConversation(client, _options.IsBinary ? new BinaryFraming() : new TextFraming(), _options.Style).Run(stop);
+                new PrimeConversation(
+                    client,
+                    _options.IsBinary ? new BinaryFraming() : new TextFraming(),
+                    _options.Style
+                ).Run(stop);
             }
             catch (SocketException)
             {

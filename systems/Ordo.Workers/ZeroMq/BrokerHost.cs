@@ -5,7 +5,13 @@ using Ordo.Workers.Machine.Broker;
 namespace Ordo.Workers.ZeroMq;
 
 /// <summary>Where a broker listens (specs/s06 §1).</summary>
-internal sealed record BrokerPorts(string Host, int ClientInputs, int ClientOutputs, int WorkerInputs, int WorkerOutputs);
+internal sealed record BrokerPorts(
+    string Host,
+    int ClientInputs,
+    int ClientOutputs,
+    int WorkerInputs,
+    int WorkerOutputs
+);
 
 /// <summary>The broker on its four ports: one loop that owns the sockets and the machine.</summary>
 internal sealed class BrokerHost : IDisposable
@@ -31,7 +37,8 @@ internal sealed class BrokerHost : IDisposable
         _broker = new Broker(echoesAll);
         try
         {
-            // Like REP, this ROUTER answers one after the other; but it also hears of clients that send more than one frame.
+            // Like REP, this ROUTER answers one after the other; but it also hears of clients that send more than one
+            // frame.
             _clientInputs = Bind(ZmqSocketKind.Router, ports.Host, ports.ClientInputs);
             ClientInputs = _clientInputs.LastEndpoint();
             _clientOutputs = Bind(ZmqSocketKind.Publish, ports.Host, ports.ClientOutputs);
@@ -73,7 +80,9 @@ internal sealed class BrokerHost : IDisposable
         }
         catch (ZmqException failure)
         {
-            throw new CommandException($"the broker cannot listen on {host}:{port}: {failure.Reason}. End what listens there, or take another port.");
+            throw new CommandException(
+                $"the broker cannot listen on {host}:{port}: {failure.Reason}. End what listens there, or take another port."
+            );
         }
     }
 

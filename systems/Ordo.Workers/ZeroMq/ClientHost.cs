@@ -3,10 +3,12 @@ using Ordo.Workers.Machine.Broker;
 
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>A client (specs/s06 §3): sends each typed line once the one before is acknowledged, and shows what comes meanwhile.</summary>
+/// <summary>
+/// A client (specs/s06 §3): sends each typed line once the one before is acknowledged, and shows what comes meanwhile.
+/// </summary>
 /// <remarks>
-/// It speaks as a REQ socket does that numbers its requests (ZMQ_REQ_CORRELATE). A line whose connection broke is sent again over the next
-/// one, so it may be shown twice; one that is only slow is not.
+/// It speaks as a REQ socket does that numbers its requests (ZMQ_REQ_CORRELATE). A line whose connection broke is sent
+/// again over the next one, so it may be shown twice; one that is only slow is not.
 /// </remarks>
 internal sealed class ClientHost : IDisposable
 {
@@ -16,7 +18,9 @@ internal sealed class ClientHost : IDisposable
     /// <summary>How long texts may still come after the input's end and the last acknowledgement.</summary>
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a silent broker is waited for after the input's end: a restart takes a second or two.</summary>
+    /// <summary>
+    /// How long a silent broker is waited for after the input's end: a restart takes a second or two.
+    /// </summary>
     private static readonly TimeSpan LastPatience = TimeSpan.FromSeconds(10);
 
     private readonly ZmqLoop _loop;
@@ -35,7 +39,14 @@ internal sealed class ClientHost : IDisposable
     /// <summary>Connects to a broker, or waits for one.</summary>
     /// <param name="inputs">The endpoint that takes lines.</param>
     /// <param name="outputs">The endpoint that publishes texts.</param>
-    public ClientHost(string inputs, string outputs, TextReader input, ClientConsole console, Action<string> tell, TimeProvider time)
+    public ClientHost(
+        string inputs,
+        string outputs,
+        TextReader input,
+        ClientConsole console,
+        Action<string> tell,
+        TimeProvider time
+    )
     {
         (_console, _tell) = (console, tell);
         _loop = new ZmqLoop(time);
@@ -50,10 +61,12 @@ internal sealed class ClientHost : IDisposable
     /// <summary>Whether something that was typed was not sent, or not acknowledged.</summary>
     public bool HasFailed { get; private set; }
 
-    private Instant EndsAt => _isAtEnd ? _lastEvent + (_line is null && _typed.IsEmpty ? Quiet : LastPatience) : Instant.Forever;
+    private Instant EndsAt =>
+        _isAtEnd ? _lastEvent + (_line is null && _typed.IsEmpty ? Quiet : LastPatience) : Instant.Forever;
 
     /// <summary>When what waits is to be sent; never, while its socket is to say when there is room.</summary>
-    private Instant SendsAt => (_line is null && _typed.IsEmpty) || _lines.Source.WantsToSend ? Instant.Forever : ReadyAt() ?? Instant.Forever;
+    private Instant SendsAt =>
+        (_line is null && _typed.IsEmpty) || _lines.Source.WantsToSend ? Instant.Forever : ReadyAt() ?? Instant.Forever;
 
     /// <summary>Runs until <see cref="Stop"/>, or until the input has ended and all is said.</summary>
     public void Run()
@@ -91,8 +104,11 @@ internal sealed class ClientHost : IDisposable
         return socket;
     }
 
-    /// <summary>When the next line may be sent, or the last one again; null while a connection or an acknowledgement is missing.</summary>
-    private Instant? ReadyAt() => _lines.UpSince is { } up && up != _sentOver ? _texts.UpSince + SubscriptionWait : null;
+    /// <summary>
+    /// When the next line may be sent, or the last one again; null while a connection or an acknowledgement is missing.
+    /// </summary>
+    private Instant? ReadyAt() =>
+        _lines.UpSince is { } up && up != _sentOver ? _texts.UpSince + SubscriptionWait : null;
 
     private void Turn()
     {
@@ -150,7 +166,9 @@ internal sealed class ClientHost : IDisposable
             if (bytes.Length > 0)
             {
                 HasFailed = true;
-                Tell($"the line has {bytes.Length} bytes, and at most {ZmqLimits.FrameBytes} are taken; it was not sent.");
+                Tell(
+                    $"the line has {bytes.Length} bytes, and at most {ZmqLimits.FrameBytes} are taken; it was not sent."
+                );
             }
         }
 

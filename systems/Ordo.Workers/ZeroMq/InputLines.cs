@@ -66,8 +66,7 @@ internal sealed class InputLines
             line = input.ReadLine();
             Add(line);
             read();
-        }
-        while (line is not null);
+        } while (line is not null);
     }
 
     private void Add(string? line)

@@ -3,8 +3,9 @@ using System.Runtime.InteropServices;
 namespace Ordo.Workers.ZeroMq;
 
 /// <summary>
-/// The functions of libzmq that are used here, as its manual has them (api.zeromq.org, 4.3). <see cref="LibzmqLibrary"/> finds the library.
-/// A result of −1, or a null pointer, is a failure whose number <see cref="Marshal.GetLastPInvokeError"/> has.
+/// The functions of libzmq that are used here, as its manual has them (api.zeromq.org, 4.3).
+/// <see cref="LibzmqLibrary"/> finds the library. A result of −1, or a null pointer, is a failure whose number
+/// <see cref="Marshal.GetLastPInvokeError"/> has.
 /// </summary>
 internal static partial class Libzmq
 {
@@ -47,7 +48,12 @@ internal static partial class Libzmq
     [LibraryImport(Name, EntryPoint = "zmq_poll", SetLastError = true)]
     internal static partial int Poll(Span<ZmqPollItem> items, int count, nint timeoutMs);
 
-    [LibraryImport(Name, EntryPoint = "zmq_socket_monitor", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport(
+        Name,
+        EntryPoint = "zmq_socket_monitor",
+        SetLastError = true,
+        StringMarshalling = StringMarshalling.Utf8
+    )]
     internal static partial int Monitor(ZmqSocket socket, string? endpoint, int events);
 
     [LibraryImport(Name, EntryPoint = "zmq_strerror")]

@@ -6,10 +6,19 @@ namespace Ordo.Workers.ZeroMq;
 /// <summary>Finds libzmq. It is asked for before a verb does anything else.</summary>
 internal static class LibzmqLibrary
 {
-    /// <summary>The fifth binary interface, which libzmq has since 4.0 (2013): on Linux, on macOS, and in Homebrew's folder.</summary>
-    private static readonly IReadOnlyList<string> Names = ["libzmq.so.5", "libzmq.5.dylib", "/opt/homebrew/lib/libzmq.5.dylib"];
+    /// <summary>
+    /// The fifth binary interface, which libzmq has since 4.0 (2013): on Linux, on macOS, and in Homebrew's folder.
+    /// </summary>
+    private static readonly IReadOnlyList<string> Names =
+    [
+        "libzmq.so.5",
+        "libzmq.5.dylib",
+        "/opt/homebrew/lib/libzmq.5.dylib",
+    ];
 
-    /// <summary>The first version that tells when a handshake is done (ZMQ_EVENT_HANDSHAKE_SUCCEEDED), as connecting needs.</summary>
+    /// <summary>
+    /// The first version that tells when a handshake is done (ZMQ_EVENT_HANDSHAKE_SUCCEEDED), as connecting needs.
+    /// </summary>
     private static readonly Version Oldest = new(4, 3, 0);
 
     private static readonly Lazy<nint> Loaded = new(() =>
@@ -30,14 +39,22 @@ internal static class LibzmqLibrary
     {
         foreach (var name in names)
         {
-            if (NativeLibrary.TryLoad(name, typeof(Libzmq).Assembly, DllImportSearchPath.SafeDirectories, out var library))
+            if (
+                NativeLibrary.TryLoad(
+                    name,
+                    typeof(Libzmq).Assembly,
+                    DllImportSearchPath.SafeDirectories,
+                    out var library
+                )
+            )
             {
                 return library;
             }
         }
 
         throw new CommandException(
-            $"ZeroMQ's library ({names[0]}) is not installed: install the package libzmq5 (Debian, Ubuntu), zeromq (Fedora, Arch, Homebrew) or libzmq (Alpine). There is none for Windows here.");
+            $"ZeroMQ's library ({names[0]}) is not installed: install the package libzmq5 (Debian, Ubuntu), zeromq (Fedora, Arch, Homebrew) or libzmq (Alpine). There is none for Windows here."
+        );
     }
 
     /// <summary>Refuses a version that loads and would not work.</summary>
@@ -46,7 +63,9 @@ internal static class LibzmqLibrary
         var version = new Version(major, minor, patch);
         if (version < Oldest)
         {
-            throw new CommandException($"ZeroMQ's library is of version {version}, and {Oldest} is needed: install a newer package libzmq5, zeromq or libzmq.");
+            throw new CommandException(
+                $"ZeroMQ's library is of version {version}, and {Oldest} is needed: install a newer package libzmq5, zeromq or libzmq."
+            );
         }
     }
 }

@@ -3,7 +3,9 @@ using Ordo.Workers.Machine.Broker;
 
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>A worker of a broker (specs/s06 §2): answers one request after the other, and none while nobody would hear it.</summary>
+/// <summary>
+/// A worker of a broker (specs/s06 §2): answers one request after the other, and none while nobody would hear it.
+/// </summary>
 internal sealed class WorkerHost : IDisposable
 {
     private readonly Keyword _keyword;

@@ -2,10 +2,12 @@ using Ordo.Machine;
 
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>A connection to a broker that comes back whatever happened to it. Whoever waits for it is told once.</summary>
+/// <summary>
+/// A connection to a broker that comes back whatever happened to it. Whoever waits for it is told once.
+/// </summary>
 /// <remarks>
-/// libzmq tries again when one breaks, but gives a socket's connection up for good when the peer is of the wrong kind or sends a frame that
-/// is too long; then a new socket is needed.
+/// libzmq tries again when one breaks, but gives a socket's connection up for good when the peer is of the wrong kind
+/// or sends a frame that is too long; then a new socket is needed.
 /// </remarks>
 internal sealed class ZmqConnection : IDisposable
 {
@@ -28,7 +30,13 @@ internal sealed class ZmqConnection : IDisposable
     /// <summary>Connects, or waits for somebody who listens there.</summary>
     /// <param name="newSocket">Makes a socket with all its options; it is not connected yet.</param>
     /// <param name="tell">Gets a line for the user when nobody answers for long, and when somebody does again.</param>
-    public ZmqConnection(ZmqLoop loop, string endpoint, Func<ZmqSocket> newSocket, Action<byte[][]> receive, Action<string> tell)
+    public ZmqConnection(
+        ZmqLoop loop,
+        string endpoint,
+        Func<ZmqSocket> newSocket,
+        Action<byte[][]> receive,
+        Action<string> tell
+    )
     {
         (_loop, _endpoint, _newSocket, _tell) = (loop, endpoint, newSocket, tell);
         _complainAt = loop.Now + Patience;
@@ -71,7 +79,11 @@ internal sealed class ZmqConnection : IDisposable
     {
         _renewAt = Instant.Forever;
         Change(isUp: false);
-        for (var count = 0; count < ZmqLimits.Messages && !Source.IsPaused && Source.Socket.TryReceive() is { } message; count++)
+        for (
+            var count = 0;
+            count < ZmqLimits.Messages && !Source.IsPaused && Source.Socket.TryReceive() is { } message;
+            count++
+        )
         {
             Source.Receive(message);
         }

@@ -1,6 +1,8 @@
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>Tells when a socket's connection stands and when it breaks (<c>zmq_socket_monitor</c>), with every peer.</summary>
+/// <summary>
+/// Tells when a socket's connection stands and when it breaks (<c>zmq_socket_monitor</c>), with every peer.
+/// </summary>
 internal sealed class ZmqConnectionWatch : IDisposable
 {
     private const int Disconnected = 0x0200;
@@ -21,8 +23,7 @@ internal sealed class ZmqConnectionWatch : IDisposable
     public ZmqSocket Socket { get; }
 
     /// <summary>What a message of it says: whether the connection stands from now on, or broke.</summary>
-    public static bool IsUp(byte[][] message) =>
-        BitConverter.ToUInt16(message[0]) == HandshakeSucceeded; // The number of the event, in the machine's own order of bytes, and a value.
+    public static bool IsUp(byte[][] message) => BitConverter.ToUInt16(message[0]) == HandshakeSucceeded; // The number of the event, in the machine's own order of bytes, and a value.
 
     public void Dispose()
     {

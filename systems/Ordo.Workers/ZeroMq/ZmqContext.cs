@@ -2,7 +2,9 @@ using System.Runtime.InteropServices;
 
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>libzmq's threads and all that its sockets share. It ends when it and each of its sockets is disposed.</summary>
+/// <summary>
+/// libzmq's threads and all that its sockets share. It ends when it and each of its sockets is disposed.
+/// </summary>
 internal sealed class ZmqContext : SafeHandle
 {
     public ZmqContext()

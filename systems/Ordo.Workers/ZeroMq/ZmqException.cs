@@ -3,7 +3,9 @@ using Ordo.CommandLine;
 
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>libzmq refused something. The line has its own words; where it does not help, whoever catches it has better ones.</summary>
+/// <summary>
+/// libzmq refused something. The line has its own words; where it does not help, whoever catches it has better ones.
+/// </summary>
 /// <param name="error">libzmq's number, an errno or one of its own.</param>
 internal sealed class ZmqException(string what, int error) : CommandException($"ZeroMQ, {what}: {TextOf(error)}.")
 {

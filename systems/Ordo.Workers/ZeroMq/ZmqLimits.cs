@@ -3,19 +3,29 @@ namespace Ordo.Workers.ZeroMq;
 /// <summary>The limits of every socket here.</summary>
 internal static class ZmqLimits
 {
-    /// <summary>Holds a number of some ten thousand digits; <see cref="Messages"/> of them for a slow subscriber cost 64 MB.</summary>
+    /// <summary>
+    /// Holds a number of some ten thousand digits; <see cref="Messages"/> of them for a slow subscriber cost 64 MB.
+    /// </summary>
     public const int FrameBytes = 64 * 1024;
 
-    /// <summary>How many frames of a message are looked at: the longest one of ours has ten, and more make no sense.</summary>
+    /// <summary>
+    /// How many frames of a message are looked at: the longest one of ours has ten, and more make no sense.
+    /// </summary>
     public const int Frames = 32;
 
-    /// <summary>How many messages wait for one peer, each way (libzmq's own default); a publisher drops the rest.</summary>
+    /// <summary>
+    /// How many messages wait for one peer, each way (libzmq's own default); a publisher drops the rest.
+    /// </summary>
     public const int Messages = 1000;
 
-    /// <summary>libzmq begins with 100 ms and doubles it; this is short, so that a broker that is back is noticed at once.</summary>
+    /// <summary>
+    /// libzmq begins with 100 ms and doubles it; this is short, so that a broker that is back is noticed at once.
+    /// </summary>
     public const int LongestReconnectPauseMs = 500;
 
-    /// <summary>When a silent connection is first asked: four packets a minute, and a dead one is noticed within half a minute.</summary>
+    /// <summary>
+    /// When a silent connection is first asked: four packets a minute, and a dead one is noticed within half a minute.
+    /// </summary>
     public const int KeepAliveIdleSeconds = 15;
 
     /// <summary>Without an answer, which takes a round trip, it is asked again.</summary>
@@ -24,6 +34,8 @@ internal static class ZmqLimits
     /// <summary>So many in vain, and the connection is broken: two packets may be lost.</summary>
     public const int KeepAliveCount = 3;
 
-    /// <summary>How long a worker that ends waits for its last message to go out: one round trip through a slow network.</summary>
+    /// <summary>
+    /// How long a worker that ends waits for its last message to go out: one round trip through a slow network.
+    /// </summary>
     public const int LastMessageMs = 300;
 }

@@ -99,12 +99,19 @@ internal sealed class ZmqLoop : IDisposable
         return ready;
     }
 
-    /// <summary>Returns when a socket is ready, when the time is over, or when a signal came; null waits for ever.</summary>
+    /// <summary>
+    /// Returns when a socket is ready, when the time is over, or when a signal came; null waits for ever.
+    /// </summary>
     private static void Poll(Span<ZmqPollItem> items, TimeSpan? timeout)
     {
         // Rounded up: a tick that comes too early would come again and again.
-        var milliseconds = timeout is { } time ? (nint)Math.Clamp(Math.Ceiling(time.TotalMilliseconds), 0, int.MaxValue) : -1;
-        if (Libzmq.Poll(items, items.Length, milliseconds) < 0 && Marshal.GetLastPInvokeError() != ZmqException.Interrupted)
+        var milliseconds = timeout is { } time
+            ? (nint)Math.Clamp(Math.Ceiling(time.TotalMilliseconds), 0, int.MaxValue)
+            : -1;
+        if (
+            Libzmq.Poll(items, items.Length, milliseconds) < 0
+            && Marshal.GetLastPInvokeError() != ZmqException.Interrupted
+        )
         {
             throw ZmqException.Last("poll");
         }

@@ -15,7 +15,9 @@ internal enum ZmqOption
     /// <summary>The longest pause between two attempts to connect, in milliseconds.</summary>
     LongestReconnectPause = 21,
 
-    /// <summary>The longest frame that is taken, in bytes, 64 bit; whoever sends a longer one loses the connection.</summary>
+    /// <summary>
+    /// The longest frame that is taken, in bytes, 64 bit; whoever sends a longer one loses the connection.
+    /// </summary>
     LongestFrame = 22,
 
     /// <summary>How many messages wait to be sent to one peer.</summary>
@@ -27,7 +29,9 @@ internal enum ZmqOption
     /// <summary>Where a bound socket listens; text.</summary>
     LastEndpoint = 32,
 
-    /// <summary>Whether the system asks over a silent connection if the other end is there; who only listens would not notice.</summary>
+    /// <summary>
+    /// Whether the system asks over a silent connection if the other end is there; who only listens would not notice.
+    /// </summary>
     KeepAlive = 34,
 
     /// <summary>How often it asks in vain before the connection is broken.</summary>
@@ -42,6 +46,8 @@ internal enum ZmqOption
     /// <summary>Messages are for connections that stand, and die with them; none waits for one to come.</summary>
     Immediate = 39,
 
-    /// <summary>IPv6 is spoken, too; a name is then one of IPv6 first, where our broker does not listen by itself.</summary>
+    /// <summary>
+    /// IPv6 is spoken, too; a name is then one of IPv6 first, where our broker does not listen by itself.
+    /// </summary>
     IPv6 = 42,
 }

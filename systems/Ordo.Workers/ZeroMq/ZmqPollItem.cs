@@ -2,7 +2,9 @@ using System.Runtime.InteropServices;
 
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>A socket that is waited for (<c>zmq_pollitem_t</c>, where a descriptor is an int: everywhere but on Windows).</summary>
+/// <summary>
+/// A socket that is waited for (<c>zmq_pollitem_t</c>, where a descriptor is an int: everywhere but on Windows).
+/// </summary>
 [StructLayout(LayoutKind.Sequential)]
 internal struct ZmqPollItem
 {

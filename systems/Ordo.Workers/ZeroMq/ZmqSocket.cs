@@ -3,7 +3,9 @@ using System.Text;
 
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>A socket of libzmq, for one thread at a time. What it has not sent when it is disposed is lost, unless it lingers.</summary>
+/// <summary>
+/// A socket of libzmq, for one thread at a time. What it has not sent when it is disposed is lost, unless it lingers.
+/// </summary>
 internal sealed class ZmqSocket : SafeHandle
 {
     private const int DoNotWait = 1;
@@ -71,7 +73,9 @@ internal sealed class ZmqSocket : SafeHandle
     public bool TrySend(ReadOnlySpan<byte> message) => TrySendFrame(message, DoNotWait);
 
     /// <summary>Sends a message, or gives up at once.</summary>
-    /// <returns>False when nobody takes it: no connection, no such peer, or one that has not read what waits for it.</returns>
+    /// <returns>
+    /// False when nobody takes it: no connection, no such peer, or one that has not read what waits for it.
+    /// </returns>
     public bool TrySend(IReadOnlyList<byte[]> frames)
     {
         for (var index = 0; index < frames.Count; index++)
@@ -174,7 +178,9 @@ internal sealed class ZmqSocket : SafeHandle
     private ReadOnlySpan<byte> Get(ZmqOption option, Span<byte> value)
     {
         var length = (nuint)value.Length;
-        return Libzmq.GetOption(this, option, value, ref length) < 0 ? throw ZmqException.Last($"{option}") : value[..(int)length];
+        return Libzmq.GetOption(this, option, value, ref length) < 0
+            ? throw ZmqException.Last($"{option}")
+            : value[..(int)length];
     }
 
     private void SetBytes(ZmqOption option, ReadOnlySpan<byte> value) =>

@@ -18,7 +18,9 @@ internal enum ZmqSocketKind
     /// <summary>Answers the one it heard last.</summary>
     Reply = 4,
 
-    /// <summary>Sends and receives as it likes; speaks to <see cref="Reply"/> when it sends an empty frame first.</summary>
+    /// <summary>
+    /// Sends and receives as it likes; speaks to <see cref="Reply"/> when it sends an empty frame first.
+    /// </summary>
     Dealer = 5,
 
     /// <summary>As a dealer, with the peer's id as the first frame; speaks to <see cref="Request"/>.</summary>

@@ -14,5 +14,6 @@ internal sealed class ZmqSource(ZmqSocket socket, Action<byte[][]> receive)
     /// <summary>Whether the loop is to turn when something can be sent.</summary>
     public bool WantsToSend { get; set; }
 
-    public ZmqPollItem ToPollItem() => Socket.ToPollItem((short)((IsPaused ? 0 : ZmqPollItem.In) | (WantsToSend ? ZmqPollItem.Out : 0)));
+    public ZmqPollItem ToPollItem() =>
+        Socket.ToPollItem((short)((IsPaused ? 0 : ZmqPollItem.In) | (WantsToSend ? ZmqPollItem.Out : 0)));
 }

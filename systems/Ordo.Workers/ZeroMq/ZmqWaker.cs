@@ -1,6 +1,8 @@
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>Wakes a loop that waits for sockets, from any thread; it holds one message at most, however often it is called.</summary>
+/// <summary>
+/// Wakes a loop that waits for sockets, from any thread; it holds one message at most, however often it is called.
+/// </summary>
 internal sealed class ZmqWaker : IDisposable
 {
     private readonly Lock _gate = new();

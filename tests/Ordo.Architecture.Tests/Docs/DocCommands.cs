@@ -7,14 +7,18 @@ internal static partial class DocCommands
 {
     /// <summary>The lines of the blocks that are marked <c>sh</c>, comments taken off, empty ones left out.</summary>
     public static IEnumerable<string> In(string page) =>
-        Blocks().Matches(page.ReplaceLineEndings("\n"))
+        Blocks()
+            .Matches(page.ReplaceLineEndings("\n"))
             .SelectMany(block => block.Groups["body"].Value.Split('\n'))
             .Select(line => Comment().Replace(line, "").Trim())
             .Where(line => line.Length > 0);
 
     /// <summary>The verbs behind <c>./ordo</c> in <paramref name="commands"/>, each once.</summary>
     public static IEnumerable<string> VerbsIn(IEnumerable<string> commands) =>
-        commands.SelectMany(command => Verb().Matches(command)).Select(match => match.Groups["verb"].Value).Distinct(StringComparer.Ordinal);
+        commands
+            .SelectMany(command => Verb().Matches(command))
+            .Select(match => match.Groups["verb"].Value)
+            .Distinct(StringComparer.Ordinal);
 
     /// <summary>The verbs that the executable's own help lists.</summary>
     public static IReadOnlyList<string> VerbsListedBy(string help)
@@ -25,10 +29,16 @@ internal static partial class DocCommands
 
     /// <summary>The relative targets of the links of a page, without what stands behind <c>#</c>.</summary>
     public static IEnumerable<string> LinksIn(string page) =>
-        Link().Matches(page).Select(link => link.Groups["target"].Value.Split('#')[0])
+        Link()
+            .Matches(page)
+            .Select(link => link.Groups["target"].Value.Split('#')[0])
             .Where(target => target.Length > 0 && !target.Contains("://", StringComparison.Ordinal));
 
-    [GeneratedRegex(@"^```sh\n(?<body>.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture, Patterns.LimitMs)]
+    [GeneratedRegex(
+        @"^```sh\n(?<body>.*?)^```",
+        RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
+        Patterns.LimitMs
+    )]
     private static partial Regex Blocks();
 
     [GeneratedRegex(@"(^|\s)#.*$", RegexOptions.ExplicitCapture, Patterns.LimitMs)]
@@ -37,10 +47,18 @@ internal static partial class DocCommands
     [GeneratedRegex(@"(^|[\s(])\./ordo +(?<verb>[a-z]+)", RegexOptions.ExplicitCapture, Patterns.LimitMs)]
     private static partial Regex Verb();
 
-    [GeneratedRegex(@"^Commands:\n(?<body>( .*\n?)*)", RegexOptions.Multiline | RegexOptions.ExplicitCapture, Patterns.LimitMs)]
+    [GeneratedRegex(
+        @"^Commands:\n(?<body>( .*\n?)*)",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture,
+        Patterns.LimitMs
+    )]
     private static partial Regex Listed();
 
-    [GeneratedRegex(@"^ {1,4}(?<verb>[a-z]+)\b", RegexOptions.Multiline | RegexOptions.ExplicitCapture, Patterns.LimitMs)]
+    [GeneratedRegex(
+        @"^ {1,4}(?<verb>[a-z]+)\b",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture,
+        Patterns.LimitMs
+    )]
     private static partial Regex Entry();
 
     [GeneratedRegex(@"\]\((?<target>[^)\s]*)\)", RegexOptions.ExplicitCapture, Patterns.LimitMs)]

@@ -3,18 +3,26 @@ using Ordo.Architecture.Tests.Scripts;
 
 namespace Ordo.Architecture.Tests.Docs;
 
-/// <summary>The pages say what is true. That their commands also work, the end-to-end tests show by running them.</summary>
+/// <summary>
+/// The pages say what is true. That their commands also work, the end-to-end tests show by running them.
+/// </summary>
 [Collection(Sandbox.Collection)]
 public sealed class DocsTests
 {
     private static IReadOnlyList<string> Pages { get; } =
     [
-        .. Directory.GetFiles(Repository.Root, "*.md").Select(page => Path.GetRelativePath(Repository.Root, page)).Order(StringComparer.Ordinal),
+        .. Directory
+            .GetFiles(Repository.Root, "*.md")
+            .Select(page => Path.GetRelativePath(Repository.Root, page))
+            .Order(StringComparer.Ordinal),
         .. Repository.FilesBelow(["docs", "src", "systems", "tests"], "*.md"),
     ];
 
     private static IEnumerable<string> Commands =>
-        Repository.FilesBelow(["docs/moving", "systems"], "*.md").Concat(["README.md", "CONTRIBUTING.md", "docs/BENCHMARKS.md"]).SelectMany(page => DocCommands.In(Read(page)));
+        Repository
+            .FilesBelow(["docs/moving", "systems"], "*.md")
+            .Concat(["README.md", "CONTRIBUTING.md", "docs/BENCHMARKS.md"])
+            .SelectMany(page => DocCommands.In(Read(page)));
 
     [Fact]
     public async Task Every_verb_that_the_pages_name_is_one_of_the_executables()
@@ -29,10 +37,11 @@ public sealed class DocsTests
     [Fact]
     public void Every_link_leads_somewhere()
     {
-        var dead = from page in Pages
-                   from target in DocCommands.LinksIn(Read(page))
-                   where !Leads(page, target)
-                   select $"{page} → {target}";
+        var dead =
+            from page in Pages
+            from target in DocCommands.LinksIn(Read(page))
+            where !Leads(page, target)
+            select $"{page} → {target}";
         Assert.Empty(dead);
         Assert.True(Leads("README.md", "CONTRIBUTING.md"));
         Assert.False(Leads("README.md", "docs/NOWHERE.md"));
@@ -54,7 +63,12 @@ public sealed class DocsTests
             ./ordo output
             ```
             """;
-        string[] commands = ["./ordo up", "curl -d '' localhost:7410/v1/sequences/invoices/next", "(cd /tmp && ./ordo next invoices --count 5)"];
+        string[] commands =
+        [
+            "./ordo up",
+            "curl -d '' localhost:7410/v1/sequences/invoices/next",
+            "(cd /tmp && ./ordo next invoices --count 5)",
+        ];
         Assert.Equal(commands, DocCommands.In(page));
         Assert.Equal(["up", "next"], DocCommands.VerbsIn(commands));
         Assert.Equal(["docs/A.md"], DocCommands.LinksIn(page));
@@ -91,7 +105,11 @@ public sealed class DocsTests
 
     private static async Task<string> HelpOfTheExecutable()
     {
-        var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "ordo.dll"), "--help"]) { UseShellExecute = false, RedirectStandardOutput = true };
+        var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "ordo.dll"), "--help"])
+        {
+            UseShellExecute = false,
+            RedirectStandardOutput = true,
+        };
         using var process = Process.Start(start)!;
         var help = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
         await process.WaitForExitAsync(TestContext.Current.CancellationToken);

@@ -6,5 +6,6 @@ namespace Ordo.Architecture.Tests.Layout;
 internal static class BuiltAssembly
 {
     /// <summary>The assembly of a library, by the name of its project.</summary>
-    public static Assembly Of(string project) => Assembly.LoadFrom(Path.Combine(AppContext.BaseDirectory, project + ".dll"));
+    public static Assembly Of(string project) =>
+        Assembly.LoadFrom(Path.Combine(AppContext.BaseDirectory, project + ".dll"));
 }

@@ -7,7 +7,12 @@ namespace Ordo.Architecture.Tests.Layout;
 /// <param name="IsPure">Whether it sets <c>&lt;Pure&gt;true&lt;/Pure&gt;</c>.</param>
 /// <param name="References">The names of the projects that it references, with wildcards expanded.</param>
 /// <param name="RuntimeDependencies">The packages and shared frameworks that it needs at run time.</param>
-internal sealed record Project(string Path, bool IsPure, IReadOnlyList<string> References, IReadOnlyList<string> RuntimeDependencies)
+internal sealed record Project(
+    string Path,
+    bool IsPure,
+    IReadOnlyList<string> References,
+    IReadOnlyList<string> RuntimeDependencies
+)
 {
     private static readonly string[] Areas = ["bench", "docs", "lab", "samples", "src", "systems", "tests"];
 
@@ -32,16 +37,23 @@ internal sealed record Project(string Path, bool IsPure, IReadOnlyList<string> R
             path,
             IsPure: file.Descendants("Pure").Any(pure => pure.Value == "true"),
             References: [.. Includes(file, "ProjectReference").SelectMany(ProjectNames)],
-            RuntimeDependencies: [.. Includes(file, "PackageReference"), .. Includes(file, "FrameworkReference")]);
+            RuntimeDependencies: [.. Includes(file, "PackageReference"), .. Includes(file, "FrameworkReference")]
+        );
     }
 
-    /// <summary>Returns the projects that one reference names. The only wildcard in use stands for all reference systems.</summary>
+    /// <summary>
+    /// Returns the projects that one reference names. The only wildcard in use stands for all reference systems.
+    /// </summary>
     private static IEnumerable<string> ProjectNames(string include)
     {
-        string[] files = include.EndsWith("/systems/*/*.csproj", StringComparison.Ordinal) ? [.. Repository.FilesBelow(["systems"], "*.csproj")] : [include];
+        string[] files = include.EndsWith("/systems/*/*.csproj", StringComparison.Ordinal)
+            ? [.. Repository.FilesBelow(["systems"], "*.csproj")]
+            : [include];
         return files.Select(file => System.IO.Path.GetFileNameWithoutExtension(file));
     }
 
     private static IEnumerable<string> Includes(XDocument file, string item) =>
-        file.Descendants(item).Where(element => element.Attribute("PrivateAssets")?.Value != "all").Select(element => element.Attribute("Include")!.Value);
+        file.Descendants(item)
+            .Where(element => element.Attribute("PrivateAssets")?.Value != "all")
+            .Select(element => element.Attribute("Include")!.Value);
 }

@@ -23,23 +23,45 @@ public sealed class ProjectReferenceTests
         ["Ordo.Carriers.Etcd"] = [.. Core, "Ordo.Node.Hosting"],
         ["Ordo.Protocol"] = [],
         ["Ordo.Client"] = ["Ordo.Protocol"],
-        ["Ordo.Server"] = ["Ordo.Machine", "Ordo.State", "Ordo.Node", "Ordo.Node.Hosting", "Ordo.Carriers.Etcd", "Ordo.Protocol", "Ordo.Client"],
+        ["Ordo.Server"] =
+        [
+            "Ordo.Machine",
+            "Ordo.State",
+            "Ordo.Node",
+            "Ordo.Node.Hosting",
+            "Ordo.Carriers.Etcd",
+            "Ordo.Protocol",
+            "Ordo.Client",
+        ],
         ["Ordo.Testing"] = [.. Core, "Ordo.Node.Hosting", "Ordo.Client", "Ordo.Server"],
         ["Ordo.CommandLine"] = ["Ordo.Machine"],
         ["Ordo.Hosting"] = ["Ordo.Machine", "Ordo.CommandLine"],
         ["Ordo.Systems"] = ["Ordo.CommandLine", "Ordo.Hosting", "Ordo.Client", "Ordo.Server"],
     };
 
-    private static IEnumerable<string> AllowedReferences(Project project) => project.Area switch
-    {
-        "src" when project.Name == "Ordo" => [.. Libraries.Keys, .. Project.Systems.Select(system => system.Name)],
-        "src" => Libraries.GetValueOrDefault(project.Name, []),
-        "systems" => ["Ordo.Machine", "Ordo.Ordering", "Ordo.Storage", "Ordo.CommandLine", "Ordo.Hosting", "Ordo.Client", "Ordo.Server", "Ordo.Systems"],
-        "lab" => [.. Core, "Ordo.Simulation"],
-        "samples" or "docs" => ["Ordo.Client", "Ordo.Server"],
-        // Tests and benchmarks may use anything except another test project.
-        _ => Project.All.Select(other => other.Name).Where(name => !name.EndsWith(".Tests", StringComparison.Ordinal)),
-    };
+    private static IEnumerable<string> AllowedReferences(Project project) =>
+        project.Area switch
+        {
+            "src" when project.Name == "Ordo" => [.. Libraries.Keys, .. Project.Systems.Select(system => system.Name)],
+            "src" => Libraries.GetValueOrDefault(project.Name, []),
+            "systems" =>
+            [
+                "Ordo.Machine",
+                "Ordo.Ordering",
+                "Ordo.Storage",
+                "Ordo.CommandLine",
+                "Ordo.Hosting",
+                "Ordo.Client",
+                "Ordo.Server",
+                "Ordo.Systems",
+            ],
+            "lab" => [.. Core, "Ordo.Simulation"],
+            "samples" or "docs" => ["Ordo.Client", "Ordo.Server"],
+            // Tests and benchmarks may use anything except another test project.
+            _ => Project
+                .All.Select(other => other.Name)
+                .Where(name => !name.EndsWith(".Tests", StringComparison.Ordinal)),
+        };
 
     [Fact]
     public void Every_project_reference_is_allowed()
@@ -79,5 +101,7 @@ public sealed class ProjectReferenceTests
     }
 
     private static IEnumerable<string> ForbiddenReferences(Project project) =>
-        project.References.Except(AllowedReferences(project)).Select(name => $"{project.Name} must not reference {name}.");
+        project
+            .References.Except(AllowedReferences(project))
+            .Select(name => $"{project.Name} must not reference {name}.");
 }

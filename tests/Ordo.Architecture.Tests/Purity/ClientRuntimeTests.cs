@@ -10,7 +10,8 @@ public sealed class ClientRuntimeTests
     [InlineData("Ordo.Protocol")]
     public void A_program_with_the_client_needs_the_plain_runtime_only(string project)
     {
-        // The file is written by the build for exactly this look (src/Ordo.Client/Ordo.Client.csproj): a library has none of its own.
+        // The file is written by the build for exactly this look (src/Ordo.Client/Ordo.Client.csproj): a library has
+        // none of its own.
         Assert.Equal(["Microsoft.NETCore.App"], FrameworksOf("Ordo.Client"));
         var assemblies = TypeReferences.OfProject(project).Assemblies;
         Assert.NotEmpty(assemblies);
@@ -18,12 +19,19 @@ public sealed class ClientRuntimeTests
     }
 
     [Fact]
-    public void A_server_project_does_need_more() => Assert.Contains("Microsoft.AspNetCore.App", FrameworksOf("Ordo.Architecture.Tests"));
+    public void A_server_project_does_need_more() =>
+        Assert.Contains("Microsoft.AspNetCore.App", FrameworksOf("Ordo.Architecture.Tests"));
 
     private static string[] FrameworksOf(string project)
     {
         var folder = Path.GetDirectoryName(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar))!;
-        var file = Path.Combine(folder, "..", project, Path.GetFileName(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar)), $"{project}.runtimeconfig.json");
+        var file = Path.Combine(
+            folder,
+            "..",
+            project,
+            Path.GetFileName(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar)),
+            $"{project}.runtimeconfig.json"
+        );
         using var json = JsonDocument.Parse(File.ReadAllText(file));
         var options = json.RootElement.GetProperty("runtimeOptions");
         return options.TryGetProperty("frameworks", out var several)

@@ -5,7 +5,8 @@ namespace Ordo.Architecture.Tests.Purity;
 /// <summary>The core is a machine: the pure assemblies take nothing that is not computation.</summary>
 public sealed class PurityTests
 {
-    public static TheoryData<string> PureProjects => [.. Project.All.Where(project => project.IsPure).Select(project => project.Name)];
+    public static TheoryData<string> PureProjects =>
+        [.. Project.All.Where(project => project.IsPure).Select(project => project.Name)];
 
     [Theory]
     [MemberData(nameof(PureProjects))]
@@ -31,9 +32,20 @@ public sealed class PurityTests
         var references = new TypeReferences(
             ["System.Runtime", "Ordo.Machine", "Spectre.Console"],
             ["System.Guid", "System.Environment", "System.Threading.Channels.Channel", "System.Threadings"],
-            ["System.Guid.NewGuid", "System.Environment.get_TickCount64", "System.Environment.get_CurrentManagedThreadId"]);
+            [
+                "System.Guid.NewGuid",
+                "System.Environment.get_TickCount64",
+                "System.Environment.get_CurrentManagedThreadId",
+            ]
+        );
         Assert.Equal(
-            ["Spectre.Console", "System.Threading.Channels.Channel", "System.Guid.NewGuid", "System.Environment.get_TickCount64"],
-            PurityRules.Violations(references));
+            [
+                "Spectre.Console",
+                "System.Threading.Channels.Channel",
+                "System.Guid.NewGuid",
+                "System.Environment.get_TickCount64",
+            ],
+            PurityRules.Violations(references)
+        );
     }
 }

@@ -2,14 +2,24 @@ using Ordo.Architecture.Tests.Layout;
 
 namespace Ordo.Architecture.Tests.Purity;
 
-/// <summary>The simulator runs the product: the same member, with another disk, network and clock, and none of the machine's own.</summary>
+/// <summary>
+/// The simulator runs the product: the same member, with another disk, network and clock, and none of the machine's
+/// own.
+/// </summary>
 public sealed class SimulatorTests
 {
     private const string Turn = "Ordo.Node.Member.Turn";
     private const string EndTurn = "Ordo.Node.Member.EndTurn";
 
     private static readonly string[] RealThings =
-        ["System.Net.", "System.IO.FileStream", "System.IO.RandomAccess", "System.Threading.Timer", "System.Threading.PeriodicTimer", "Microsoft.AspNetCore."];
+    [
+        "System.Net.",
+        "System.IO.FileStream",
+        "System.IO.RandomAccess",
+        "System.Threading.Timer",
+        "System.Threading.PeriodicTimer",
+        "Microsoft.AspNetCore.",
+    ];
 
     [Fact]
     public void The_simulator_turns_the_member_of_the_product_and_touches_nothing_real()
@@ -34,9 +44,23 @@ public sealed class SimulatorTests
     [Fact]
     public void A_simulator_with_a_member_of_its_own_or_a_real_socket_is_found()
     {
-        var references = new TypeReferences([], ["Ordo.Node.Member", "System.Net.Sockets.Socket"], ["Ordo.Node.Member.get_Id"]);
-        Assert.Equal([$"does not call {Turn}", $"does not call {EndTurn}", "does not build an Ordo.Node.Member", "takes System.Net.Sockets.Socket"], Violations(references));
-        Assert.Empty(Violations(new TypeReferences([], ["Ordo.Node.Member"], ["Ordo.Node.Member..ctor", Turn, EndTurn])));
+        var references = new TypeReferences(
+            [],
+            ["Ordo.Node.Member", "System.Net.Sockets.Socket"],
+            ["Ordo.Node.Member.get_Id"]
+        );
+        Assert.Equal(
+            [
+                $"does not call {Turn}",
+                $"does not call {EndTurn}",
+                "does not build an Ordo.Node.Member",
+                "takes System.Net.Sockets.Socket",
+            ],
+            Violations(references)
+        );
+        Assert.Empty(
+            Violations(new TypeReferences([], ["Ordo.Node.Member"], ["Ordo.Node.Member..ctor", Turn, EndTurn]))
+        );
     }
 
     private static IEnumerable<string> Violations(TypeReferences references)

@@ -3,8 +3,9 @@ using System.Globalization;
 namespace Ordo.Architecture.Tests.Scripts;
 
 /// <summary>
-/// <c>./ordo</c> in a folder of its own, with a <c>dotnet</c> that builds by copying: its source is the program. So each rule of the script shows
-/// in milliseconds, and what a build does with the real compiler is left to the end-to-end tests.
+/// <c>./ordo</c> in a folder of its own, with a <c>dotnet</c> that builds by copying: its source is the program. So
+/// each rule of the script shows in milliseconds, and what a build does with the real compiler is left to the
+/// end-to-end tests.
 /// </summary>
 [Collection(Sandbox.Collection)]
 [Tier(TestTier.Integration)]
@@ -43,10 +44,14 @@ public sealed class OrdoScriptTests : IDisposable
         _sandbox.Environment["PATH"] = $"{_sandbox.PathOf("bin")}:{Environment.GetEnvironmentVariable("PATH")}";
     }
 
-    private int Builds => File.ReadAllLines(_sandbox.PathOf("log")).Count(line => line.StartsWith("publish ", StringComparison.Ordinal));
+    private int Builds =>
+        File.ReadAllLines(_sandbox.PathOf("log")).Count(line => line.StartsWith("publish ", StringComparison.Ordinal));
 
     private IEnumerable<string> BuildFolders =>
-        Directory.GetDirectories(_sandbox.PathOf("artifacts/run"), "build-*").Select(folder => Path.GetFileName(folder)).Order(StringComparer.Ordinal);
+        Directory
+            .GetDirectories(_sandbox.PathOf("artifacts/run"), "build-*")
+            .Select(folder => Path.GetFileName(folder))
+            .Order(StringComparer.Ordinal);
 
     public void Dispose() => _sandbox.Dispose();
 

@@ -5,12 +5,15 @@ namespace Ordo.Architecture.Tests.Scripts;
 /// <summary>What a process left behind.</summary>
 internal sealed record Outcome(int ExitCode, string Output, string Error);
 
-/// <summary>A folder that stands for the repository, with a copy of one of its scripts; deleted with all it holds at the end.</summary>
+/// <summary>
+/// A folder that stands for the repository, with a copy of one of its scripts; deleted with all it holds at the end.
+/// </summary>
 internal sealed class Sandbox : IDisposable
 {
     /// <summary>
-    /// What the tests that start processes belong to, so that they run one after another: a child that another test is just starting holds a program open that this one
-    /// has just written, and "text file busy" is the answer to who starts it.
+    /// What the tests that start processes belong to, so that they run one after another: a child that another test is
+    /// just starting holds a program open that this one has just written, and "text file busy" is the answer to who
+    /// starts it.
     /// </summary>
     public const string Collection = "processes";
 
@@ -82,7 +85,9 @@ internal sealed class Sandbox : IDisposable
     /// <summary>Runs the script to its end with nothing on its standard input.</summary>
     public Task<Outcome> Run(params string[] arguments) => End(Start(arguments));
 
-    /// <summary>Closes the standard input of a process that was started, waits for its end and takes what it printed.</summary>
+    /// <summary>
+    /// Closes the standard input of a process that was started, waits for its end and takes what it printed.
+    /// </summary>
     public static async Task<Outcome> End(Process process)
     {
         using (process)

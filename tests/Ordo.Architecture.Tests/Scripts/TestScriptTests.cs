@@ -1,6 +1,8 @@
 namespace Ordo.Architecture.Tests.Scripts;
 
-/// <summary>Checks that <c>./test</c> cannot report success after a failure. A fake <c>dotnet</c> plays the test run.</summary>
+/// <summary>
+/// Checks that <c>./test</c> cannot report success after a failure. A fake <c>dotnet</c> plays the test run.
+/// </summary>
 [Collection(Sandbox.Collection)]
 [Tier(TestTier.Integration)]
 public sealed class TestScriptTests : IDisposable

@@ -5,13 +5,22 @@ using Ordo.Architecture.Tests.Purity;
 
 namespace Ordo.Architecture.Tests.Systems;
 
-/// <summary>What stands in the folder <c>Machine</c> of a system is pure: only so does a simulator's seed tell what the product does.</summary>
+/// <summary>
+/// What stands in the folder <c>Machine</c> of a system is pure: only so does a simulator's seed tell what the product
+/// does.
+/// </summary>
 public sealed partial class MachineTests
 {
     [Fact]
     public void A_systems_machine_takes_no_disk_network_thread_clock_or_chance_and_nothing_of_its_shell()
     {
-        Assert.Empty(Project.Systems.SelectMany(system => MachineRules.Violations(BuiltAssembly.Of(system.Name), $"{system.Name}.Machine").Select(found => $"{system.Name}: {found}")));
+        Assert.Empty(
+            Project.Systems.SelectMany(system =>
+                MachineRules
+                    .Violations(BuiltAssembly.Of(system.Name), $"{system.Name}.Machine")
+                    .Select(found => $"{system.Name}: {found}")
+            )
+        );
     }
 
     [Fact]
@@ -22,7 +31,8 @@ public sealed partial class MachineTests
             let inside = MachineFiles(system).ToHashSet()
             from file in Repository.FilesBelow([system.Folder], "*.cs")
             where IsMachine(File.ReadAllText(Repository.PathOf(file)), system.Name) != inside.Contains(file)
-            select file);
+            select file
+        );
         Assert.True(IsMachine("using System;\n\nnamespace Ordo.Jigsaw.Machine;\n", "Ordo.Jigsaw"));
         Assert.True(IsMachine("namespace Ordo.Jigsaw.Machine.Pieces;\n", "Ordo.Jigsaw"));
         Assert.False(IsMachine("namespace Ordo.Jigsaw.Machinery;\n", "Ordo.Jigsaw"));
@@ -32,14 +42,23 @@ public sealed partial class MachineTests
     [Fact]
     public void A_machine_that_takes_what_is_banned_is_found()
     {
-        var found = MachineRules.Violations(Assembly.GetExecutingAssembly(), "Ordo.Architecture.Tests.Systems.Impure.Machine").ToList();
+        var found = MachineRules
+            .Violations(Assembly.GetExecutingAssembly(), "Ordo.Architecture.Tests.Systems.Impure.Machine")
+            .ToList();
         string[] expected =
         [
-            "System.DateTime", "System.IO.FileInfo", "System.Threading.Tasks.Task", "System.Runtime.CompilerServices.IAsyncStateMachine", "System.Guid.NewGuid",
+            "System.DateTime",
+            "System.IO.FileInfo",
+            "System.Threading.Tasks.Task",
+            "System.Runtime.CompilerServices.IAsyncStateMachine",
+            "System.Guid.NewGuid",
             "Ordo.TestSupport.Repository",
         ];
         Assert.Subset(found.ToHashSet(), expected.ToHashSet());
-        Assert.DoesNotContain(found, name => name.StartsWith("System.Environment", StringComparison.Ordinal) || name.StartsWith("System.Collections", StringComparison.Ordinal));
+        Assert.DoesNotContain(found, name =>
+            name.StartsWith("System.Environment", StringComparison.Ordinal)
+            || name.StartsWith("System.Collections", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -50,7 +69,8 @@ public sealed partial class MachineTests
         Assert.All(rooms, room => Assert.Empty(MachineRules.Violations(BuiltAssembly.Of(room.Name), room.Name)));
     }
 
-    private static IEnumerable<string> MachineFiles(Project system) => Repository.FilesBelow([$"{system.Folder}/Machine"], "*.cs");
+    private static IEnumerable<string> MachineFiles(Project system) =>
+        Repository.FilesBelow([$"{system.Folder}/Machine"], "*.cs");
 
     private static bool IsMachine(string source, string system)
     {
@@ -58,6 +78,10 @@ public sealed partial class MachineTests
         return space == $"{system}.Machine" || space.StartsWith($"{system}.Machine.", StringComparison.Ordinal);
     }
 
-    [GeneratedRegex(@"^namespace\s+(?<name>[\w.]+)", RegexOptions.Multiline | RegexOptions.ExplicitCapture, Patterns.LimitMs)]
+    [GeneratedRegex(
+        @"^namespace\s+(?<name>[\w.]+)",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture,
+        Patterns.LimitMs
+    )]
     private static partial Regex NamespaceLine();
 }

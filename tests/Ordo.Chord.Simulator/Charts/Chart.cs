@@ -26,7 +26,10 @@ internal sealed record ChartLine(string Name, LineKind Kind, IReadOnlyList<Chart
 /// <summary>A value on an axis that is written out.</summary>
 internal readonly record struct AxisTick(double Value, string Text);
 
-/// <summary>One axis; values are spaced evenly along it. A logarithmic axis is one whose values are logarithms and whose ticks say what they stand for.</summary>
+/// <summary>
+/// One axis; values are spaced evenly along it. A logarithmic axis is one whose values are logarithms and whose ticks
+/// say what they stand for.
+/// </summary>
 /// <param name="Label">What it shows, and its unit.</param>
 /// <param name="Min">Where it begins.</param>
 /// <param name="Max">Where it ends; above <paramref name="Min"/>.</param>

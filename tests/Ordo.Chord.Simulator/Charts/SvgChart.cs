@@ -4,7 +4,8 @@ using System.Xml.Linq;
 namespace Ordo.Chord.Simulator.Charts;
 
 /// <summary>
-/// Draws a chart as an SVG file that stands alone: it follows the reader's light or dark screen, and tells its title and result to those who hear it read. Lines differ by mark as well as by colour.
+/// Draws a chart as an SVG file that stands alone: it follows the reader's light or dark screen, and tells its title
+/// and result to those who hear it read. Lines differ by mark as well as by colour.
 /// </summary>
 internal static class SvgChart
 {
@@ -49,9 +50,21 @@ internal static class SvgChart
         var top = TitleHeight + (LegendRow * ((chart.Lines.Count + 1) / 2)) + 14;
         var height = top + PlotHeight + Below;
         var plot = new Plot(chart, top);
-        var styles = string.Concat(Enumerable.Range(1, Chart.MaxLines).Select(static number =>
-            $".stroke-{number} {{ stroke: var(--line-{number}); }}\n.fill-{number} {{ fill: var(--line-{number}); }}\n"));
-        var root = Element("svg", ("viewBox", $"0 0 {At(Width)} {At(height)}"), ("width", At(Width)), ("height", At(height)), ("role", "img"), ("aria-labelledby", "title description"));
+        var styles = string.Concat(
+            Enumerable
+                .Range(1, Chart.MaxLines)
+                .Select(static number =>
+                    $".stroke-{number} {{ stroke: var(--line-{number}); }}\n.fill-{number} {{ fill: var(--line-{number}); }}\n"
+                )
+        );
+        var root = Element(
+            "svg",
+            ("viewBox", $"0 0 {At(Width)} {At(height)}"),
+            ("width", At(Width)),
+            ("height", At(height)),
+            ("role", "img"),
+            ("aria-labelledby", "title description")
+        );
         root.Add(
             new XElement(Svg + "title", new XAttribute("id", "title"), chart.Title),
             new XElement(Svg + "desc", new XAttribute("id", "description"), chart.Description),
@@ -59,7 +72,8 @@ internal static class SvgChart
             Element("rect", ("class", "paper"), ("width", At(Width)), ("height", At(height)), ("rx", "8")),
             Text(Left, 28, chart.Title, "title"),
             Legend(chart),
-            Frame(chart, plot));
+            Frame(chart, plot)
+        );
         var ranged = chart.Lines.Count(HasRanges);
         var before = 0;
         for (var i = 0; i < chart.Lines.Count; i++)
@@ -95,7 +109,10 @@ internal static class SvgChart
         foreach (var tick in chart.Y.Ticks)
         {
             var y = plot.Y(tick.Value);
-            frame.Add(Element("path", ("class", "grid"), ("d", $"M{At(Left)} {At(y)}H{At(Width - Right)}")), Text(Left - 9, y + 4.5, tick.Text, anchor: "end"));
+            frame.Add(
+                Element("path", ("class", "grid"), ("d", $"M{At(Left)} {At(y)}H{At(Width - Right)}")),
+                Text(Left - 9, y + 4.5, tick.Text, anchor: "end")
+            );
         }
 
         var bottom = plot.Y(chart.Y.Min);
@@ -103,7 +120,10 @@ internal static class SvgChart
         foreach (var tick in chart.X.Ticks)
         {
             var x = plot.X(tick.Value);
-            frame.Add(Element("path", ("class", "axis"), ("d", $"M{At(x)} {At(bottom)}v5")), Text(x, bottom + 20, tick.Text, anchor: "middle"));
+            frame.Add(
+                Element("path", ("class", "axis"), ("d", $"M{At(x)} {At(bottom)}v5")),
+                Text(x, bottom + 20, tick.Text, anchor: "middle")
+            );
         }
 
         var middle = bottom - (PlotHeight / 2);
@@ -124,7 +144,13 @@ internal static class SvgChart
             {
                 var (x, from, to) = (At(plot.X(point.X) + shift), At(plot.Y(low)), At(plot.Y(high)));
                 var cap = $"m-{At(CapWidth)} 0h{At(2 * CapWidth)}";
-                group.Add(Element("path", ("class", $"range stroke-{index + 1}"), ("d", $"M{x} {from}V{to}M{x} {from}{cap}M{x} {to}{cap}")));
+                group.Add(
+                    Element(
+                        "path",
+                        ("class", $"range stroke-{index + 1}"),
+                        ("d", $"M{x} {from}V{to}M{x} {from}{cap}M{x} {to}{cap}")
+                    )
+                );
             }
         }
 
@@ -138,7 +164,8 @@ internal static class SvgChart
         return group;
     }
 
-    private static string LineClass(ChartLine line, int index) => $"line{(line.Kind == LineKind.Reference ? " reference" : "")} stroke-{index + 1}";
+    private static string LineClass(ChartLine line, int index) =>
+        $"line{(line.Kind == LineKind.Reference ? " reference" : "")} stroke-{index + 1}";
 
     private static XElement Mark(int index, double x, double y)
     {
@@ -155,7 +182,11 @@ internal static class SvgChart
     private static XElement Text(double x, double y, string text, string? kind = null, string? anchor = null)
     {
         var element = Element("text", ("x", At(x)), ("y", At(y)));
-        element.Add(kind is null ? null : new XAttribute("class", kind), anchor is null ? null : new XAttribute("text-anchor", anchor), text);
+        element.Add(
+            kind is null ? null : new XAttribute("class", kind),
+            anchor is null ? null : new XAttribute("text-anchor", anchor),
+            text
+        );
         return element;
     }
 

@@ -2,7 +2,9 @@ using Ordo.Chord.Machine.Keys;
 
 namespace Ordo.Chord.Simulator;
 
-/// <summary>Each key with a text is on its owner and on the nodes that hold its copies, in the same state, and nowhere else.</summary>
+/// <summary>
+/// Each key with a text is on its owner and on the nodes that hold its copies, in the same state, and nowhere else.
+/// </summary>
 internal sealed class KeysOnTheirHolders : IRingCheck
 {
     public string? Problem(RingView ring)
@@ -22,7 +24,9 @@ internal sealed class KeysOnTheirHolders : IRingCheck
 
             foreach (var holder in holders)
             {
-                expected[holder] = expected.GetValueOrDefault(holder) + owner.Machine.Store.CountTexts(ring.At(i - 1).Self.Id, owner.Self.Id);
+                expected[holder] =
+                    expected.GetValueOrDefault(holder)
+                    + owner.Machine.Store.CountTexts(ring.At(i - 1).Self.Id, owner.Self.Id);
             }
         }
 

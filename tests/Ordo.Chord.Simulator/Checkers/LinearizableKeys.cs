@@ -5,8 +5,9 @@ using Ordo.Simulation;
 namespace Ordo.Chord.Simulator;
 
 /// <summary>
-/// For each key there is an order of its operations, each somewhere between its beginning and its end, in which every answer is right (Herlihy and Wing 1990). The search is that of Wing and Gong (1993)
-/// with Lowe's memory of what was tried. An operation whose end nobody knows has until the end of time.
+/// For each key there is an order of its operations, each somewhere between its beginning and its end, in which every
+/// answer is right (Herlihy and Wing 1990). The search is that of Wing and Gong (1993) with Lowe's memory of what was
+/// tried. An operation whose end nobody knows has until the end of time.
 /// </summary>
 internal static class LinearizableKeys
 {
@@ -26,7 +27,10 @@ internal static class LinearizableKeys
                     unchecked_++;
                     break;
                 case false:
-                    throw new Violation(nameof(LinearizableKeys), $"no order explains the answers about '{key}':\n  {string.Join("\n  ", operations)}");
+                    throw new Violation(
+                        nameof(LinearizableKeys),
+                        $"no order explains the answers about '{key}':\n  {string.Join("\n  ", operations)}"
+                    );
             }
         }
 
@@ -72,7 +76,14 @@ internal static class LinearizableKeys
         public Search(IReadOnlyList<KeyOperation> operations)
         {
             // What was refused was not begun, and a read without an answer says nothing.
-            _operations = [.. operations.Where(operation => operation.IsCertain ? operation.Outcome != OutcomeKind.Refused : operation.IsWrite).OrderBy(operation => operation.Begin.Microseconds)];
+            _operations =
+            [
+                .. operations
+                    .Where(operation =>
+                        operation.IsCertain ? operation.Outcome != OutcomeKind.Refused : operation.IsWrite
+                    )
+                    .OrderBy(operation => operation.Begin.Microseconds),
+            ];
             _isDone = new bool[_operations.Count];
             var random = new SeededRandom(1);
             _marks = new ulong[_operations.Count * 2];
@@ -90,7 +101,9 @@ internal static class LinearizableKeys
             return _steps > MaxSteps ? null : found;
         }
 
-        /// <summary>Whether the operations that are left can go on from a text. All before <paramref name="first"/> are done.</summary>
+        /// <summary>
+        /// Whether the operations that are left can go on from a text. All before <paramref name="first"/> are done.
+        /// </summary>
         private bool From(int first, string? text)
         {
             if (_left == 0)
@@ -113,7 +126,10 @@ internal static class LinearizableKeys
             {
                 if (!_isDone[i])
                 {
-                    earliestEnd = Instant.Min(earliestEnd, _operations[i].IsCertain ? _operations[i].End : Instant.Forever);
+                    earliestEnd = Instant.Min(
+                        earliestEnd,
+                        _operations[i].IsCertain ? _operations[i].End : Instant.Forever
+                    );
                 }
             }
 

@@ -10,7 +10,9 @@ internal static class LookupsFindOwners
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
 
-    /// <summary>Lets each node look some places up, and throws when one of them finds another node than the owner, or none.</summary>
+    /// <summary>
+    /// Lets each node look some places up, and throws when one of them finds another node than the owner, or none.
+    /// </summary>
     public static void Check(World world, SeededRandom random, int placesForEach)
     {
         var ring = new RingView(world);
@@ -20,12 +22,18 @@ internal static class LookupsFindOwners
         {
             for (var i = 0; i < placesForEach; i++)
             {
-                var place = i == 0 ? node.Self.Id : world.Options.Space.FromNumber(new System.Numerics.BigInteger(random.NextBits()) * random.NextBits() * random.NextBits());
+                var place =
+                    i == 0
+                        ? node.Self.Id
+                        : world.Options.Space.FromNumber(
+                            new System.Numerics.BigInteger(random.NextBits()) * random.NextBits() * random.NextBits()
+                        );
                 open++;
                 node.LookUp(place, found =>
                 {
                     open--;
-                    problem ??= found.Owner == ring.OwnerOf(place) ? null : Describe(node, place, found, ring.OwnerOf(place));
+                    problem ??=
+                        found.Owner == ring.OwnerOf(place) ? null : Describe(node, place, found, ring.OwnerOf(place));
                 });
             }
         }

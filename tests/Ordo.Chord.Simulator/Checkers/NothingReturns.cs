@@ -5,8 +5,8 @@ using Ordo.Simulation;
 namespace Ordo.Chord.Simulator;
 
 /// <summary>
-/// What a ring promises that was broken in two, whose sides went on by themselves: what was acknowledged before is not lost, what was overwritten or removed before does not come back, and nothing is there
-/// that nobody wrote.
+/// What a ring promises that was broken in two, whose sides went on by themselves: what was acknowledged before is not
+/// lost, what was overwritten or removed before does not come back, and nothing is there that nobody wrote.
 /// </summary>
 internal static class NothingReturns
 {
@@ -22,13 +22,19 @@ internal static class NothingReturns
             {
                 if (operation.Told is { } told && WriterOf(operations, split, told) is null)
                 {
-                    throw new Violation(nameof(NothingReturns), $"'{key}' was told as {told}, which nobody wrote\n  {string.Join("\n  ", operations)}");
+                    throw new Violation(
+                        nameof(NothingReturns),
+                        $"'{key}' was told as {told}, which nobody wrote\n  {string.Join("\n  ", operations)}"
+                    );
                 }
             }
 
             if (final.TryGetValue(key, out var text) && Problem(operations, split, text) is { } problem)
             {
-                throw new Violation(nameof(NothingReturns), $"'{key}' is {text ?? "nothing"} in the end: {problem}\n  {string.Join("\n  ", operations)}");
+                throw new Violation(
+                    nameof(NothingReturns),
+                    $"'{key}' is {text ?? "nothing"} in the end: {problem}\n  {string.Join("\n  ", operations)}"
+                );
             }
         }
     }
@@ -53,12 +59,19 @@ internal static class NothingReturns
         return text is null && LastText(operations, split) is { } lost ? $"it was {lost}, and nobody removed it" : null;
     }
 
-    /// <summary>The text that a key had for certain when the network broke, and that nobody tried to change since.</summary>
+    /// <summary>
+    /// The text that a key had for certain when the network broke, and that nobody tried to change since.
+    /// </summary>
     private static KeyOperation? LastText(IReadOnlyList<KeyOperation> operations, Instant split)
     {
         foreach (var write in operations)
         {
-            if (IsAcknowledged(write) && write.Kind != OperationKind.Remove && write.End < split && !HasRivals(operations, write))
+            if (
+                IsAcknowledged(write)
+                && write.Kind != OperationKind.Remove
+                && write.End < split
+                && !HasRivals(operations, write)
+            )
             {
                 return write;
             }
@@ -71,7 +84,12 @@ internal static class NothingReturns
     {
         foreach (var other in operations)
         {
-            if (other != write && other.Kind == OperationKind.Remove && other.Outcome != OutcomeKind.Refused && (other.End > write.Begin || !other.IsCertain))
+            if (
+                other != write
+                && other.Kind == OperationKind.Remove
+                && other.Outcome != OutcomeKind.Refused
+                && (other.End > write.Begin || !other.IsCertain)
+            )
             {
                 return true;
             }
@@ -80,14 +98,24 @@ internal static class NothingReturns
         return false;
     }
 
-    private static bool IsAcknowledged(KeyOperation operation) => operation.IsWrite && operation.IsCertain && operation.Outcome == OutcomeKind.Done;
+    private static bool IsAcknowledged(KeyOperation operation) =>
+        operation.IsWrite && operation.IsCertain && operation.Outcome == OutcomeKind.Done;
 
-    /// <summary>Who wrote a text. Once the network is broken one side may say that a key exists, and the other one save it.</summary>
+    /// <summary>
+    /// Who wrote a text. Once the network is broken one side may say that a key exists, and the other one save it.
+    /// </summary>
     private static KeyOperation? WriterOf(IReadOnlyList<KeyOperation> operations, Instant split, string text)
     {
         foreach (var operation in operations)
         {
-            if (operation.IsWrite && operation.Text == text && (operation.Outcome is OutcomeKind.Done or OutcomeKind.Unknown || (operation.Outcome == OutcomeKind.Exists && operation.End >= split)))
+            if (
+                operation.IsWrite
+                && operation.Text == text
+                && (
+                    operation.Outcome is OutcomeKind.Done or OutcomeKind.Unknown
+                    || (operation.Outcome == OutcomeKind.Exists && operation.End >= split)
+                )
+            )
             {
                 return operation;
             }

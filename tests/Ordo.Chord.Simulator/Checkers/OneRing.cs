@@ -1,6 +1,9 @@
 namespace Ordo.Chord.Simulator;
 
-/// <summary>All nodes stand on one ring: each has the next one behind it and the one before it before it, and owns exactly what lies between.</summary>
+/// <summary>
+/// All nodes stand on one ring: each has the next one behind it and the one before it before it, and owns exactly what
+/// lies between.
+/// </summary>
 internal sealed class OneRing : IRingCheck
 {
     public string? Problem(RingView ring)

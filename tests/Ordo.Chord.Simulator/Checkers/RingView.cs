@@ -3,7 +3,9 @@ using Ordo.Chord.Machine.Keys;
 
 namespace Ordo.Chord.Simulator;
 
-/// <summary>All nodes that are on a ring at one instant, clockwise, as somebody sees them who sees everything.</summary>
+/// <summary>
+/// All nodes that are on a ring at one instant, clockwise, as somebody sees them who sees everything.
+/// </summary>
 internal sealed class RingView
 {
     private readonly NodeRef[] _refs;

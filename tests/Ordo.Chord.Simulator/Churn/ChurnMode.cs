@@ -3,7 +3,9 @@ namespace Ordo.Chord.Simulator;
 /// <summary>What may go wrong in a world.</summary>
 internal enum ChurnMode
 {
-    /// <summary>Nodes join, leave and crash; messages arrive, soon, and in order. Nobody is taken for dead who lives.</summary>
+    /// <summary>
+    /// Nodes join, leave and crash; messages arrive, soon, and in order. Nobody is taken for dead who lives.
+    /// </summary>
     Calm,
 
     /// <summary>Messages are lost or late too, and processes stand still for longer than every time-out.</summary>

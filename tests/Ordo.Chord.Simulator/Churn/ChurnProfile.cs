@@ -12,7 +12,16 @@ namespace Ordo.Chord.Simulator;
 /// <param name="VirtualNodes">How many nodes each of them has.</param>
 /// <param name="Clients">How many clients ask at the same time.</param>
 /// <param name="Steps">How many faults happen.</param>
-internal sealed record ChurnProfile(ChurnMode Mode, ChordOptions Options, NetworkProfile Network, int Hosts, int MaxHosts, int VirtualNodes, int Clients, int Steps)
+internal sealed record ChurnProfile(
+    ChurnMode Mode,
+    ChordOptions Options,
+    NetworkProfile Network,
+    int Hosts,
+    int MaxHosts,
+    int VirtualNodes,
+    int Clients,
+    int Steps
+)
 {
     private static readonly int[] Widths = [12, 32, 160, 160, 160];
 
@@ -25,7 +34,10 @@ internal sealed record ChurnProfile(ChurnMode Mode, ChordOptions Options, Networ
     {
         var chosen = mode ?? (ChurnMode)random.Below(3);
         var replicas = 1 + random.Below(4);
-        var hosts = random.Chance(0.2) ? 1 + random.Below(3) : random.Chance(0.1) ? 40 : 4 + random.Below(10);
+        var hosts =
+            random.Chance(0.2) ? 1 + random.Below(3)
+            : random.Chance(0.1) ? 40
+            : 4 + random.Below(10);
         var virtualNodes = random.Chance(0.3) ? 2 + random.Below(3) : 1;
         var options = new ChordOptions(new RingSpace(Widths[random.Below(Widths.Length)], KeyHash.Sha1))
         {
@@ -33,9 +45,19 @@ internal sealed record ChurnProfile(ChurnMode Mode, ChordOptions Options, Networ
             Successors = ((replicas + 1) * virtualNodes) + random.Below(8),
             TombstoneRetention = random.Chance(0.5) ? TimeSpan.FromHours(24) : TimeSpan.FromSeconds(40),
         };
-        var network = chosen == ChurnMode.Calm
-            ? new NetworkProfile()
-            : new NetworkProfile { Loss = random.Chance(0.5) ? 0.01 : 0, Slow = random.Chance(0.5) ? 0.01 : 0 };
-        return new ChurnProfile(chosen, options, network, hosts, Math.Min(40, hosts + 6), virtualNodes, 2 + random.Below(6), 6 + random.Below(10));
+        var network =
+            chosen == ChurnMode.Calm
+                ? new NetworkProfile()
+                : new NetworkProfile { Loss = random.Chance(0.5) ? 0.01 : 0, Slow = random.Chance(0.5) ? 0.01 : 0 };
+        return new ChurnProfile(
+            chosen,
+            options,
+            network,
+            hosts,
+            Math.Min(40, hosts + 6),
+            virtualNodes,
+            2 + random.Below(6),
+            6 + random.Below(10)
+        );
     }
 }

@@ -9,7 +9,12 @@ internal sealed class ChurnRun
 {
     private static readonly TimeSpan SettleLimit = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(250);
-    private static readonly IRingCheck[] Checks = [new OneRing(), new OrderedSuccessorLists(), new KeysOnTheirHolders()];
+    private static readonly IRingCheck[] Checks =
+    [
+        new OneRing(),
+        new OrderedSuccessorLists(),
+        new KeysOnTheirHolders(),
+    ];
 
     private readonly World _world;
     private readonly Faults _faults;
@@ -62,7 +67,8 @@ internal sealed class ChurnRun
     public long Messages => _world.Network.Sent;
 
     /// <summary>Where and why it failed, in one line.</summary>
-    public string Failure => $"seed {Seed} ({Profile.About}) at {Simulated.TotalSeconds:F6} s, event {Events}: {Violation!.Message}";
+    public string Failure =>
+        $"seed {Seed} ({Profile.About}) at {Simulated.TotalSeconds:F6} s, event {Events}: {Violation!.Message}";
 
     /// <summary>Runs a seed.</summary>
     public static ChurnRun Run(ulong seed, ChurnMode? mode = null, TextWriter? trace = null)
@@ -181,7 +187,9 @@ internal sealed class ChurnRun
         _world.Run(TimeSpan.FromSeconds(13));
     }
 
-    /// <summary>Reads every key through any node. Whatever a client does now in the settled ring has a clear answer.</summary>
+    /// <summary>
+    /// Reads every key through any node. Whatever a client does now in the settled ring has a clear answer.
+    /// </summary>
     private Dictionary<string, string?> ReadAll()
     {
         var final = new Dictionary<string, string?>();
@@ -192,16 +200,17 @@ internal sealed class ChurnRun
             open++;
             var read = new KeyOperation(OperationKind.Get, null, _world.Now);
             _history.Add(key, read);
-            ring.At(_random.Below(ring.Nodes.Count)).Submit(OperationKind.Get, key, null, outcome =>
-            {
-                open--;
-                read.Finish(_world.Now, outcome.Kind, outcome.Text);
-                final[key] = outcome.Text;
-                if (outcome.Kind is not (OutcomeKind.Done or OutcomeKind.Absent))
+            ring.At(_random.Below(ring.Nodes.Count))
+                .Submit(OperationKind.Get, key, null, outcome =>
                 {
-                    throw new Violation("AnswersWhenSettled", $"'{key}': {outcome}");
-                }
-            });
+                    open--;
+                    read.Finish(_world.Now, outcome.Kind, outcome.Text);
+                    final[key] = outcome.Text;
+                    if (outcome.Kind is not (OutcomeKind.Done or OutcomeKind.Absent))
+                    {
+                        throw new Violation("AnswersWhenSettled", $"'{key}': {outcome}");
+                    }
+                });
         }
 
         if (!_world.RunUntil(() => open == 0, TimeSpan.FromSeconds(20), Step))

@@ -60,7 +60,8 @@ internal sealed class ChurnTotals
     {
         yield return string.Create(
             CultureInfo.InvariantCulture,
-            $"{_seeds} seeds, {Failed} failed; {_simulated.TotalHours:F2} h simulated, {_messages} messages, {_operations} operations, {_uncertain} of them without a certain end, {_unchecked} keys too hard to check");
+            $"{_seeds} seeds, {Failed} failed; {_simulated.TotalHours:F2} h simulated, {_messages} messages, {_operations} operations, {_uncertain} of them without a certain end, {_unchecked} keys too hard to check"
+        );
         foreach (var (kind, count) in _faults)
         {
             yield return $"  {kind}: {count}";

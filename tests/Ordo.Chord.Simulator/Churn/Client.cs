@@ -65,14 +65,15 @@ internal sealed class Client(World world, History history, HotKeys keys, int num
         });
     }
 
-    private OperationKind Draw() => _random.Below(10) switch
-    {
-        < 2 => OperationKind.Save,
-        < 4 => OperationKind.Put,
-        < 6 => OperationKind.Remove,
-        < 7 => OperationKind.Find,
-        _ => OperationKind.Get,
-    };
+    private OperationKind Draw() =>
+        _random.Below(10) switch
+        {
+            < 2 => OperationKind.Save,
+            < 4 => OperationKind.Put,
+            < 6 => OperationKind.Remove,
+            < 7 => OperationKind.Find,
+            _ => OperationKind.Get,
+        };
 
     private SimNode? AnyMember()
     {
@@ -81,7 +82,11 @@ internal sealed class Client(World world, History history, HotKeys keys, int num
         {
             foreach (var node in host.Nodes)
             {
-                if (node.IsOnRing && !host.IsPaused && node.Machine.Standing == Ordo.Chord.Machine.Maintenance.Standing.Member)
+                if (
+                    node.IsOnRing
+                    && !host.IsPaused
+                    && node.Machine.Standing == Ordo.Chord.Machine.Maintenance.Standing.Member
+                )
                 {
                     _members.Add(node);
                 }

@@ -16,7 +16,19 @@ internal sealed class Faults(World world, ChurnProfile profile)
     /// <summary>Every kind there is.</summary>
     public static IReadOnlyList<string> Kinds { get; } =
     [
-        "join", "join with an end at once", "leave", "leave of neighbours", "crash", "crash of neighbours", "silent crash", "restart at once", "pause", "long pause", "partition", "message lost", "message late",
+        "join",
+        "join with an end at once",
+        "leave",
+        "leave of neighbours",
+        "crash",
+        "crash of neighbours",
+        "silent crash",
+        "restart at once",
+        "pause",
+        "long pause",
+        "partition",
+        "message lost",
+        "message late",
     ];
 
     /// <summary>How often each kind happened.</summary>
@@ -51,12 +63,19 @@ internal sealed class Faults(World world, ChurnProfile profile)
     }
 
     /// <summary>One fault.</summary>
-    /// <param name="isRested">Whether the ring has settled since the last one: only then every key is on as many nodes as it should be, and some of those may go at once.</param>
+    /// <param name="isRested">
+    /// Whether the ring has settled since the last one: only then every key is on as many nodes as it should be, and
+    /// some of those may go at once.
+    /// </param>
     public void Next(bool isRested)
     {
         NeedsRest = false;
         var hosts = Members();
-        var kind = _random.Below(profile.Mode == ChurnMode.Calm ? 6 : profile.Mode == ChurnMode.Unsteady ? 9 : 11);
+        var kind = _random.Below(
+            profile.Mode == ChurnMode.Calm ? 6
+            : profile.Mode == ChurnMode.Unsteady ? 9
+            : 11
+        );
         switch (kind)
         {
             case 0 or 1:
@@ -118,7 +137,9 @@ internal sealed class Faults(World world, ChurnProfile profile)
         if (profile.Options.Replicas > 1 && _random.Chance(0.2))
         {
             Count("join with an end at once");
-            world.Events.After(_random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(60)), () => Kill(host, _random.Chance(0.5)));
+            world.Events.After(_random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(60)), () =>
+                Kill(host, _random.Chance(0.5))
+            );
             NeedsRest = true;
         }
     }
@@ -141,23 +162,23 @@ internal sealed class Faults(World world, ChurnProfile profile)
 
     /// <summary>A process that has left its ring ends.</summary>
     private void WatchGoing(Host host, int life) => world.Events.After(Gone, () =>
-    {
-        if (!host.IsRunning || host.Life != life)
         {
-            return;
-        }
-
-        foreach (var node in host.Nodes)
-        {
-            if (node.Machine.Standing != Standing.Gone)
+            if (!host.IsRunning || host.Life != life)
             {
-                WatchGoing(host, life);
                 return;
             }
-        }
 
-        Kill(host, refuses: true);
-    });
+            foreach (var node in host.Nodes)
+            {
+                if (node.Machine.Standing != Standing.Gone)
+                {
+                    WatchGoing(host, life);
+                    return;
+                }
+            }
+
+            Kill(host, refuses: true);
+        });
 
     /// <summary>Fewer neighbours than there are copies end at once.</summary>
     private void CrashSome(List<Host> hosts)
@@ -175,7 +196,12 @@ internal sealed class Faults(World world, ChurnProfile profile)
         var restarts = _random.Chance(0.3);
         foreach (var host in Neighbours(hosts, count))
         {
-            Count(restarts ? "restart at once" : !refuses ? "silent crash" : count > 1 ? "crash of neighbours" : "crash");
+            Count(
+                restarts ? "restart at once"
+                : !refuses ? "silent crash"
+                : count > 1 ? "crash of neighbours"
+                : "crash"
+            );
             var places = new List<SimNode>(host.Nodes).ConvertAll(node => node.Self.Id);
             Kill(host, refuses);
             if (restarts)
@@ -190,7 +216,10 @@ internal sealed class Faults(World world, ChurnProfile profile)
         }
     }
 
-    /// <summary>How many hosts may be away at once. Where messages are lost or late a node may be taken for dead that is not, and counts as one of them.</summary>
+    /// <summary>
+    /// How many hosts may be away at once. Where messages are lost or late a node may be taken for dead that is not,
+    /// and counts as one of them.
+    /// </summary>
     private int MostAtOnce(List<Host> hosts)
     {
         var suspects = profile.Network.Loss > 0 || profile.Network.Slow > 0 ? 1 : 0;
@@ -213,7 +242,12 @@ internal sealed class Faults(World world, ChurnProfile profile)
             Count(isLong ? "long pause" : "pause");
             world.Pause(host);
             _paused.Add(host);
-            world.Events.After(isLong ? _random.Between(TimeSpan.FromSeconds(8), TimeSpan.FromSeconds(90)) : _random.Between(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(6)), () => Resume(host));
+            world.Events.After(
+                isLong
+                    ? _random.Between(TimeSpan.FromSeconds(8), TimeSpan.FromSeconds(90))
+                    : _random.Between(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(6)),
+                () => Resume(host)
+            );
         }
     }
 
@@ -277,7 +311,10 @@ internal sealed class Faults(World world, ChurnProfile profile)
         }
     }
 
-    /// <summary>Whoever still waits for a node that died before it could lead anybody onto the ring is given another one, as an operator would.</summary>
+    /// <summary>
+    /// Whoever still waits for a node that died before it could lead anybody onto the ring is given another one, as an
+    /// operator would.
+    /// </summary>
     public void JoinAgain()
     {
         foreach (var host in world.Hosts)
@@ -304,7 +341,11 @@ internal sealed class Faults(World world, ChurnProfile profile)
 
         foreach (var node in host.Nodes)
         {
-            if (node.Machine.Standing is Ordo.Chord.Machine.Maintenance.Standing.Outside or Ordo.Chord.Machine.Maintenance.Standing.Joining)
+            if (
+                node.Machine.Standing
+                is Ordo.Chord.Machine.Maintenance.Standing.Outside
+                    or Ordo.Chord.Machine.Maintenance.Standing.Joining
+            )
             {
                 node.Join(Ordo.Chord.Machine.NodeRef.At(through[_random.Below(through.Count)].Address));
             }

@@ -2,7 +2,10 @@ using Ordo.Machine;
 
 namespace Ordo.Chord.Simulator;
 
-/// <summary>The keys that clients ask for: a few at a time that all want, and many that are asked for now and then. A hot key is replaced before its history grows too long to be checked.</summary>
+/// <summary>
+/// The keys that clients ask for: a few at a time that all want, and many that are asked for now and then. A hot key is
+/// replaced before its history grows too long to be checked.
+/// </summary>
 internal sealed class HotKeys
 {
     private const int Hot = 3;
@@ -39,5 +42,6 @@ internal sealed class HotKeys
         }
     }
 
-    private string Key(int index) => index < Hot ? $"hot {index}.{_generations[index]}" : $"cold {index}.{_generations[index]}";
+    private string Key(int index) =>
+        index < Hot ? $"hot {index}.{_generations[index]}" : $"cold {index}.{_generations[index]}";
 }

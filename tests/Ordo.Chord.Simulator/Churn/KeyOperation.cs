@@ -34,5 +34,6 @@ internal sealed class KeyOperation(OperationKind kind, string? text, Instant beg
     public void Finish(Instant at, OutcomeKind outcome, string? told) => (End, Outcome, Told) = (at, outcome, told);
 
     /// <inheritdoc/>
-    public override string ToString() => $"{kind} {text} [{begin} … {(End == Instant.Forever ? "" : End)}] {(End == Instant.Forever ? "" : Outcome)} {Told}";
+    public override string ToString() =>
+        $"{kind} {text} [{begin} … {(End == Instant.Forever ? "" : End)}] {(End == Instant.Forever ? "" : Outcome)} {Told}";
 }

@@ -3,7 +3,9 @@ using System.Security.Cryptography;
 
 namespace Ordo.Chord.Simulator;
 
-/// <summary>Runs seeds on all cores, one world for each thread, and shows totals; one seed by itself is run with its trace.</summary>
+/// <summary>
+/// Runs seeds on all cores, one world for each thread, and shows totals; one seed by itself is run with its trace.
+/// </summary>
 internal static class SimulateCommand
 {
     private const int DefaultSeeds = 100;
@@ -11,7 +13,9 @@ internal static class SimulateCommand
     /// <summary>From so many seeds on each kind of fault must have happened.</summary>
     private const int SeedsForAllKinds = 60;
 
-    /// <summary>Runs the command. 0: every promise was kept; 1: one was broken; 2: the command line cannot be read.</summary>
+    /// <summary>
+    /// Runs the command. 0: every promise was kept; 1: one was broken; 2: the command line cannot be read.
+    /// </summary>
     public static int Run(ReadOnlySpan<string> args, TextWriter output)
     {
         int? seeds = null;
@@ -32,7 +36,9 @@ internal static class SimulateCommand
                     (mode, i) = (named, i + 1);
                     break;
                 default:
-                    Console.Error.WriteLine($"simulate: cannot take '{args[i]} {value}'. Expected --seeds N, --seed S, or --mode with one of: {string.Join(", ", Enum.GetNames<ChurnMode>())}.");
+                    Console.Error.WriteLine(
+                        $"simulate: cannot take '{args[i]} {value}'. Expected --seeds N, --seed S, or --mode with one of: {string.Join(", ", Enum.GetNames<ChurnMode>())}."
+                    );
                     return 2;
             }
         }
@@ -42,7 +48,12 @@ internal static class SimulateCommand
             return Replay(seed, mode, output);
         }
 
-        return RunAll(first ?? (ulong)RandomNumberGenerator.GetInt32(1, int.MaxValue), seeds ?? DefaultSeeds, mode, output);
+        return RunAll(
+            first ?? (ulong)RandomNumberGenerator.GetInt32(1, int.MaxValue),
+            seeds ?? DefaultSeeds,
+            mode,
+            output
+        );
     }
 
     private static int Replay(ulong seed, ChurnMode? mode, TextWriter output)
@@ -84,7 +95,9 @@ internal static class SimulateCommand
         if (run.Violation is not null)
         {
             output.WriteLine($"FAILED {run.Failure}");
-            output.WriteLine($"  replay: ./test simulate chord --seed {run.Seed}{(mode is null ? "" : $" --mode {mode}")}");
+            output.WriteLine(
+                $"  replay: ./test simulate chord --seed {run.Seed}{(mode is null ? "" : $" --mode {mode}")}"
+            );
         }
     }
 }

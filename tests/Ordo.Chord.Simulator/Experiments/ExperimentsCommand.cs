@@ -3,7 +3,10 @@ using System.Globalization;
 
 namespace Ordo.Chord.Simulator.Experiments;
 
-/// <summary><c>simulate experiments [--nodes N] [--seed S] [--out FOLDER]</c>: runs all experiments and writes the page with their charts.</summary>
+/// <summary>
+/// <c>simulate experiments [--nodes N] [--seed S] [--out FOLDER]</c>: runs all experiments and writes the page with
+/// their charts.
+/// </summary>
 internal static class ExperimentsCommand
 {
     private const string Usage = "simulate experiments [--nodes N, 64 or more] [--seed S] [--out FOLDER]";
@@ -12,7 +15,8 @@ internal static class ExperimentsCommand
     private const string DefaultFolder = "systems/Ordo.Chord/docs";
 
     /// <summary>All experiments, in the order of the page.</summary>
-    public static IReadOnlyList<IExperiment> All { get; } = [new PathLength(), new KeysPerNode(), new VirtualNodes(), new MassFailure(), new Churn(Churn.OfPaper)];
+    public static IReadOnlyList<IExperiment> All { get; } =
+    [new PathLength(), new KeysPerNode(), new VirtualNodes(), new MassFailure(), new Churn(Churn.OfPaper)];
 
     /// <summary>Runs the command. 0: every bar holds; 1: one does not; 2: the command line cannot be read.</summary>
     public static int Run(string[] args)
@@ -23,7 +27,8 @@ internal static class ExperimentsCommand
             var value = i + 1 < args.Length ? args[i + 1] : "";
             var isRead = args[i] switch
             {
-                "--nodes" => int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out nodes) && nodes >= Scale.MinNodes,
+                "--nodes" => int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out nodes)
+                    && nodes >= Scale.MinNodes,
                 "--seed" => ulong.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out seed),
                 "--out" => (folder = value).Length > 0,
                 _ => false,
@@ -50,7 +55,9 @@ internal static class ExperimentsCommand
 
         ScaleDocument.Write(folder, scale, sections);
         using var process = Process.GetCurrentProcess();
-        scale.Progress.WriteLine($"done in {watch.Elapsed.TotalSeconds:F0} s, {process.PeakWorkingSet64 >> 20} MiB at most");
+        scale.Progress.WriteLine(
+            $"done in {watch.Elapsed.TotalSeconds:F0} s, {process.PeakWorkingSet64 >> 20} MiB at most"
+        );
         var bars = sections.SelectMany(static section => section.Bars).ToList();
         foreach (var bar in bars)
         {

@@ -12,8 +12,9 @@ namespace Ordo.Chord.Simulator.Experiments;
 internal sealed record Disturbance(int Nodes, double Rate, double Lookups, TimeSpan Time);
 
 /// <summary>
-/// A ring that nodes join and leave all the time, and lookups in it. A lookup is right when it ends with a node that was the first member at the place or behind it at the instant when the lookup began, or at the
-/// one when it ended; a node is a member from the instant when it says so itself until its process ends.
+/// A ring that nodes join and leave all the time, and lookups in it. A lookup is right when it ends with a node that
+/// was the first member at the place or behind it at the instant when the lookup began, or at the one when it ended; a
+/// node is a member from the instant when it says so itself until its process ends.
 /// </summary>
 internal sealed class JoinsAndCrashes
 {

@@ -3,7 +3,10 @@ using Ordo.Chord.Machine;
 
 namespace Ordo.Chord.Simulator.Experiments;
 
-/// <summary>Which process gets how many keys: places alone, without any message. Node and key have the places that the product gives them.</summary>
+/// <summary>
+/// Which process gets how many keys: places alone, without any message. Node and key have the places that the product
+/// gives them.
+/// </summary>
 internal sealed class KeyPlacement
 {
     private readonly RingId[] _places;
@@ -36,7 +39,10 @@ internal sealed class KeyPlacement
     {
         for (; _placed < keys; _placed++)
         {
-            var at = Array.BinarySearch(_places, RingSpace.Sha1.PlaceOf(string.Create(CultureInfo.InvariantCulture, $"{_name}key {_placed}")));
+            var at = Array.BinarySearch(
+                _places,
+                RingSpace.Sha1.PlaceOf(string.Create(CultureInfo.InvariantCulture, $"{_name}key {_placed}"))
+            );
             _keys[_owners[(at < 0 ? ~at : at) % _places.Length]]++;
         }
     }

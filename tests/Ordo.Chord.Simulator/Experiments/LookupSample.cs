@@ -3,7 +3,8 @@ using Ordo.Chord.Machine.Routing;
 namespace Ordo.Chord.Simulator.Experiments;
 
 /// <summary>
-/// Many lookups and how they ended. The path is the number of nodes that answered a question of the lookup, the owner among them and the asking node not; a time-out is a question that nobody answered.
+/// Many lookups and how they ended. The path is the number of nodes that answered a question of the lookup, the owner
+/// among them and the asking node not; a time-out is a question that nobody answered.
 /// </summary>
 internal sealed class LookupSample
 {

@@ -2,7 +2,9 @@ using System.Text;
 
 namespace Ordo.Chord.Simulator.Experiments;
 
-/// <summary>Writes what the experiments have found: one page of Markdown and its charts. The same figures give the same bytes.</summary>
+/// <summary>
+/// Writes what the experiments have found: one page of Markdown and its charts. The same figures give the same bytes.
+/// </summary>
 internal static class ScaleDocument
 {
     private const string Head = """
@@ -34,7 +36,13 @@ internal static class ScaleDocument
         var page = new StringBuilder(Head.ReplaceLineEndings("\n"));
         page.Append($"\nN = {Charts.Numbers.Grouped(scale.Nodes)}, seed {scale.Seed}.\n\n");
         var bars = sections.SelectMany(static section => section.Bars);
-        Append(page, new Table(["What", "Bar", "Ours", ""], [.. bars.Select(static bar => (IReadOnlyList<string>)[bar.What, bar.Limit, bar.Ours, bar.Verdict])]));
+        Append(
+            page,
+            new Table(
+                ["What", "Bar", "Ours", ""],
+                [.. bars.Select(static bar => (IReadOnlyList<string>)[bar.What, bar.Limit, bar.Ours, bar.Verdict])]
+            )
+        );
         foreach (var section in sections)
         {
             Append(page, section);

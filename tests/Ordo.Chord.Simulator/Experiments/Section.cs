@@ -28,4 +28,11 @@ internal sealed record Figure(string File, Chart Chart);
 /// <param name="Tables">The figures.</param>
 /// <param name="Figures">The charts.</param>
 /// <param name="Bars">What was promised.</param>
-internal sealed record Section(string Title, string About, string Paper, IReadOnlyList<Table> Tables, IReadOnlyList<Figure> Figures, IReadOnlyList<Bar> Bars);
+internal sealed record Section(
+    string Title,
+    string About,
+    string Paper,
+    IReadOnlyList<Table> Tables,
+    IReadOnlyList<Figure> Figures,
+    IReadOnlyList<Bar> Bars
+);

@@ -2,7 +2,9 @@ using Ordo.Chord.Simulator.Charts;
 
 namespace Ordo.Chord.Simulator.Experiments;
 
-/// <summary>How much more evenly keys spread when each process has several places on the ring (SIGCOMM 2001, §6.2, figure 9).</summary>
+/// <summary>
+/// How much more evenly keys spread when each process has several places on the ring (SIGCOMM 2001, §6.2, figure 9).
+/// </summary>
 internal sealed class VirtualNodes : IExperiment
 {
     private const int MeanPerHost = 100;
@@ -33,26 +35,63 @@ internal sealed class VirtualNodes : IExperiment
             [
                 new Table(
                     ["r", "1st percentile ÷ mean", "paper", "99th percentile ÷ mean", "paper", "most ÷ mean"],
-                    [.. loads.Select(static load => (IReadOnlyList<string>)
                     [
-                        Numbers.Grouped(load.VirtualNodes),
-                        KeysPerNode.Times(load.PerHost.Percentile(0.01), load.PerHost.Mean), load.VirtualNodes switch { 1 => "0", 20 => "0.5×", _ => "" },
-                        KeysPerNode.Times(load.PerHost.Percentile(0.99), load.PerHost.Mean), load.VirtualNodes switch { 1 => "4.8×", 20 => "1.6×", _ => "" },
-                        KeysPerNode.Times(load.PerHost.Max, load.PerHost.Mean),
-                    ])]),
+                        .. loads.Select(static load =>
+                            (IReadOnlyList<string>)
+                                [
+                                    Numbers.Grouped(load.VirtualNodes),
+                                    KeysPerNode.Times(load.PerHost.Percentile(0.01), load.PerHost.Mean),
+                                    load.VirtualNodes switch
+                                    {
+                                        1 => "0",
+                                        20 => "0.5×",
+                                        _ => "",
+                                    },
+                                    KeysPerNode.Times(load.PerHost.Percentile(0.99), load.PerHost.Mean),
+                                    load.VirtualNodes switch
+                                    {
+                                        1 => "4.8×",
+                                        20 => "1.6×",
+                                        _ => "",
+                                    },
+                                    KeysPerNode.Times(load.PerHost.Max, load.PerHost.Mean),
+                                ]
+                        ),
+                    ]
+                ),
             ],
             [new Figure("virtual-nodes.svg", ToChart(loads))],
-            []);
+            []
+        );
     }
 
-    private static Chart ToChart(List<(int VirtualNodes, Distribution PerHost)> loads) => new(
-        "Keys per process with virtual nodes",
-        "1st and 99th percentile of the number of keys of a process over the number of its virtual nodes: the more there are the closer both come to the mean.",
-        new ChartAxis("virtual nodes of each process, r", 0, Counts[^1] + 1, [.. Counts.Select(static count => new AxisTick(count, Numbers.Grouped(count)))]),
-        ChartAxis.FromZero("keys of a process", loads.Max(static load => load.PerHost.Percentile(0.99))),
-        [
-            new ChartLine("99th percentile", LineKind.Measured, [.. loads.Select(static load => new ChartPoint(load.VirtualNodes, load.PerHost.Percentile(0.99)))]),
-            new ChartLine("1st percentile", LineKind.Measured, [.. loads.Select(static load => new ChartPoint(load.VirtualNodes, load.PerHost.Percentile(0.01)))]),
-            new ChartLine("mean", LineKind.Reference, [.. loads.Select(static load => new ChartPoint(load.VirtualNodes, load.PerHost.Mean))]),
-        ]);
+    private static Chart ToChart(List<(int VirtualNodes, Distribution PerHost)> loads) =>
+        new(
+            "Keys per process with virtual nodes",
+            "1st and 99th percentile of the number of keys of a process over the number of its virtual nodes: the more there are the closer both come to the mean.",
+            new ChartAxis(
+                "virtual nodes of each process, r",
+                0,
+                Counts[^1] + 1,
+                [.. Counts.Select(static count => new AxisTick(count, Numbers.Grouped(count)))]
+            ),
+            ChartAxis.FromZero("keys of a process", loads.Max(static load => load.PerHost.Percentile(0.99))),
+            [
+                new ChartLine(
+                    "99th percentile",
+                    LineKind.Measured,
+                    [.. loads.Select(static load => new ChartPoint(load.VirtualNodes, load.PerHost.Percentile(0.99)))]
+                ),
+                new ChartLine(
+                    "1st percentile",
+                    LineKind.Measured,
+                    [.. loads.Select(static load => new ChartPoint(load.VirtualNodes, load.PerHost.Percentile(0.01)))]
+                ),
+                new ChartLine(
+                    "mean",
+                    LineKind.Reference,
+                    [.. loads.Select(static load => new ChartPoint(load.VirtualNodes, load.PerHost.Mean))]
+                ),
+            ]
+        );
 }

@@ -4,7 +4,10 @@ using Ordo.Chord.Machine.Messages;
 
 namespace Ordo.Chord.Simulator;
 
-/// <summary>One process: an address with one node or several (virtual nodes). It runs, stands still, or has ended, and may begin a new life.</summary>
+/// <summary>
+/// One process: an address with one node or several (virtual nodes). It runs, stands still, or has ended, and may begin
+/// a new life.
+/// </summary>
 internal sealed class Host(World world, int number, string address)
 {
     private readonly List<SimNode> _nodes = [];
@@ -25,7 +28,9 @@ internal sealed class Host(World world, int number, string address)
     /// <summary>Whether it exists and does not get on: messages wait, time-outs pass.</summary>
     public bool IsPaused { get; private set; }
 
-    /// <summary>Whether a message to the ended process comes back as a broken connection; else it is lost without a sign.</summary>
+    /// <summary>
+    /// Whether a message to the ended process comes back as a broken connection; else it is lost without a sign.
+    /// </summary>
     public bool Refuses { get; private set; }
 
     /// <summary>Which life it lives: what was sent to an earlier one does not arrive.</summary>
@@ -89,7 +94,10 @@ internal sealed class Host(World world, int number, string address)
         }
     }
 
-    /// <summary>As the product does: to the node of that id; whoever knows only the address means any that is on the ring. A node that is not here is on no ring.</summary>
+    /// <summary>
+    /// As the product does: to the node of that id; whoever knows only the address means any that is on the ring. A
+    /// node that is not here is on no ring.
+    /// </summary>
     private void Deliver(in Envelope envelope)
     {
         var meansAny = envelope.To.Id == RingId.Zero && envelope.Message is Question;

@@ -4,7 +4,8 @@ using Ordo.Machine;
 namespace Ordo.Chord.Simulator;
 
 /// <summary>
-/// The wires between hosts: latency, order on each link, loss, cuts. What is sent to a process that has ended comes back as a broken connection, or as nothing.
+/// The wires between hosts: latency, order on each link, loss, cuts. What is sent to a process that has ended comes
+/// back as a broken connection, or as nothing.
 /// </summary>
 internal sealed class Network(World world, NetworkProfile profile, SeededRandom random)
 {
@@ -49,7 +50,9 @@ internal sealed class Network(World world, NetworkProfile profile, SeededRandom 
         if (from != to && (!Connects(from, to) || (Profile.Loss > 0 && random.Chance(Profile.Loss))))
         {
             Lost++;
-            world.Trace.Line($"lost {envelope.From.Address} → {envelope.To.Address}: {MessageText.Of(envelope.Message)}");
+            world.Trace.Line(
+                $"lost {envelope.From.Address} → {envelope.To.Address}: {MessageText.Of(envelope.Message)}"
+            );
             return;
         }
 
@@ -80,7 +83,11 @@ internal sealed class Network(World world, NetworkProfile profile, SeededRandom 
         var at = world.Events.Now + Latency() + from.Lag + to.Lag;
         if (Profile.KeepsOrder)
         {
-            ref var last = ref System.Runtime.InteropServices.CollectionsMarshal.GetValueRefOrAddDefault(_lastArrivals, (from.Number, to.Number), out _);
+            ref var last = ref System.Runtime.InteropServices.CollectionsMarshal.GetValueRefOrAddDefault(
+                _lastArrivals,
+                (from.Number, to.Number),
+                out _
+            );
             at = new Instant(last = Math.Max(last, at.Microseconds));
         }
 

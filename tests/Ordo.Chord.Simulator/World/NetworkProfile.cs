@@ -18,6 +18,9 @@ internal sealed record NetworkProfile
     /// <summary>The longest time on the way of a slow message.</summary>
     public TimeSpan SlowLatency { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Whether messages from one host to another arrive in the order in which they were sent. It costs memory for each pair of hosts that talk.</summary>
+    /// <summary>
+    /// Whether messages from one host to another arrive in the order in which they were sent. It costs memory for each
+    /// pair of hosts that talk.
+    /// </summary>
     public bool KeepsOrder { get; init; } = true;
 }

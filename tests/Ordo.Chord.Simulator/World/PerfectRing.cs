@@ -2,7 +2,10 @@ using Ordo.Chord.Machine;
 
 namespace Ordo.Chord.Simulator;
 
-/// <summary>Rings that stand at once, every table as it is when a ring has long been at rest: ten thousand joins would take longer than what is to be seen.</summary>
+/// <summary>
+/// Rings that stand at once, every table as it is when a ring has long been at rest: ten thousand joins would take
+/// longer than what is to be seen.
+/// </summary>
 internal static class PerfectRing
 {
     /// <summary>Puts hosts onto one ring, each with as many virtual nodes as wanted, and starts their upkeep.</summary>
@@ -36,7 +39,16 @@ internal static class PerfectRing
                 successors[j] = refs[(i + 1 + j) % refs.Length];
             }
 
-            nodes[i].Do((node, now) => node.Place(now, nodes.Length == 1 ? null : refs[(at + refs.Length - 1) % refs.Length], successors, Fingers(world.Options.Space, refs, machine.Self)));
+            nodes[i]
+                .Do(
+                    (node, now) =>
+                        node.Place(
+                            now,
+                            nodes.Length == 1 ? null : refs[(at + refs.Length - 1) % refs.Length],
+                            successors,
+                            Fingers(world.Options.Space, refs, machine.Self)
+                        )
+                );
         }
     }
 

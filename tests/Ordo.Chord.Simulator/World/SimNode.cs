@@ -7,7 +7,9 @@ using Ordo.Simulation;
 
 namespace Ordo.Chord.Simulator;
 
-/// <summary>One node in the world: the machine of the product, driven by simulated time and the simulated network.</summary>
+/// <summary>
+/// One node in the world: the machine of the product, driven by simulated time and the simulated network.
+/// </summary>
 internal sealed class SimNode
 {
     /// <summary>A machine that wants this many ticks at one instant would never let time pass.</summary>

@@ -7,7 +7,8 @@ using Ordo.Simulation;
 namespace Ordo.Chord.Simulator;
 
 /// <summary>
-/// Many nodes of the product in one process: time, network and processes are simulated, everything else is real. A seed says everything that happens.
+/// Many nodes of the product in one process: time, network and processes are simulated, everything else is real. A seed
+/// says everything that happens.
 /// </summary>
 internal sealed class World
 {
@@ -49,7 +50,9 @@ internal sealed class World
     /// <summary>All processes that there ever were, by number.</summary>
     public IReadOnlyList<Host> Hosts => _hosts;
 
-    /// <summary>A node outside of every ring, in a process of its own, or one more of the process at this address.</summary>
+    /// <summary>
+    /// A node outside of every ring, in a process of its own, or one more of the process at this address.
+    /// </summary>
     /// <param name="address">Its address; null for one that nobody has.</param>
     /// <param name="id">Its place; null for the one that its address has by the hash of the ring.</param>
     public SimNode Add(string? address = null, RingId? id = null)
@@ -73,9 +76,12 @@ internal sealed class World
     }
 
     /// <summary>The process at an address, running or not.</summary>
-    public bool TryFind(string address, [NotNullWhen(true)] out Host? host) => _byAddress.TryGetValue(address, out host);
+    public bool TryFind(string address, [NotNullWhen(true)] out Host? host) =>
+        _byAddress.TryGetValue(address, out host);
 
-    /// <summary>All nodes whose process runs, on a ring or not. Slow: for the beginning and the end of an experiment.</summary>
+    /// <summary>
+    /// All nodes whose process runs, on a ring or not. Slow: for the beginning and the end of an experiment.
+    /// </summary>
     public List<SimNode> Nodes()
     {
         var nodes = new List<SimNode>();
@@ -89,7 +95,9 @@ internal sealed class World
 
     /// <summary>Ends a process without a word.</summary>
     /// <param name="host">The process.</param>
-    /// <param name="refuses">Whether those who know it see their connections break; else they find out by its silence.</param>
+    /// <param name="refuses">
+    /// Whether those who know it see their connections break; else they find out by its silence.
+    /// </param>
     public void Kill(Host host, bool refuses)
     {
         Trace.Line($"{host.Address} dies {(refuses ? "with its connections" : "silently")}");
@@ -155,9 +163,7 @@ internal sealed class World
     public void Run(TimeSpan span)
     {
         var until = Now + span;
-        while (Events.RunNext(until))
-        {
-        }
+        while (Events.RunNext(until)) { }
     }
 
     /// <summary>Lets time pass until something is so.</summary>

@@ -2,7 +2,10 @@ using System.Text.Json;
 
 namespace Ordo.Chord.Tests.Classic;
 
-/// <summary>A process of python3-grpcio that plays a role of the teaching ring (peer.py) and writes JSON. The tests skip where it is not to be had.</summary>
+/// <summary>
+/// A process of python3-grpcio that plays a role of the teaching ring (peer.py) and writes JSON. The tests skip where
+/// it is not to be had.
+/// </summary>
 internal sealed class PythonPeer : IAsyncDisposable
 {
     private readonly RunningProgram _program;
@@ -11,7 +14,13 @@ internal sealed class PythonPeer : IAsyncDisposable
 
     /// <summary>Starts a role; skips the test where that cannot be.</summary>
     public static PythonPeer Start(params object[] role) =>
-        new(Python.Start("peer.py", ["grpc", "grpc_tools.protoc"], [Path.Combine(AppContext.BaseDirectory, "classic.proto"), .. role.Select(argument => $"{argument}")]));
+        new(
+            Python.Start(
+                "peer.py",
+                ["grpc", "grpc_tools.protoc"],
+                [Path.Combine(AppContext.BaseDirectory, "classic.proto"), .. role.Select(argument => $"{argument}")]
+            )
+        );
 
     /// <summary>The next line it writes.</summary>
     public async Task<JsonElement> NextAsync() => JsonDocument.Parse(await _program.NextAsync(_ => true)).RootElement;

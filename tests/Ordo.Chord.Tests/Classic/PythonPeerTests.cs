@@ -22,7 +22,10 @@ public sealed class PythonPeerTests : IDisposable
             var drawn = await python.NextAsync();
             var ids = new IdSequence(bits);
             Assert.Equal(bits, drawn.GetProperty("bits").GetInt32());
-            Assert.Equal(drawn.GetProperty("ids").EnumerateArray().Select(id => id.GetInt32()), Enumerable.Range(0, 700).Select(_ => ids.Next()));
+            Assert.Equal(
+                drawn.GetProperty("ids").EnumerateArray().Select(id => id.GetInt32()),
+                Enumerable.Range(0, 700).Select(_ => ids.Next())
+            );
         }
     }
 
@@ -36,13 +39,32 @@ public sealed class PythonPeerTests : IDisposable
         Assert.Equal(["5", "5", "5", "5", "5", "5"], Texts(seen, "m"));
         Assert.Equal("Registry", seen.GetProperty("type").GetString());
         Assert.Equal(
-            ["(24, 127.0.0.1:5001)", "(26, 127.0.0.1:5002)", "(2, 127.0.0.1:5003)", "(16, 127.0.0.1:5004)", "(31, 127.0.0.1:5005)", "(25, 127.0.0.1:5006)"], Texts(seen, "info"));
+            [
+                "(24, 127.0.0.1:5001)",
+                "(26, 127.0.0.1:5002)",
+                "(2, 127.0.0.1:5003)",
+                "(16, 127.0.0.1:5004)",
+                "(31, 127.0.0.1:5005)",
+                "(25, 127.0.0.1:5006)",
+            ],
+            Texts(seen, "info")
+        );
         Assert.Equal([16, 25, 31, 2, 26, 24], Ints(seen, "predecessors"));
         Assert.Equal(
-            ["(25, 127.0.0.1:5006)", "(26, 127.0.0.1:5002)", "(31, 127.0.0.1:5005)", "(2, 127.0.0.1:5003)", "(16, 127.0.0.1:5004)"],
-            seen.GetProperty("fingers")[0].EnumerateArray().Select(text => text.GetString()));
+            [
+                "(25, 127.0.0.1:5006)",
+                "(26, 127.0.0.1:5002)",
+                "(31, 127.0.0.1:5005)",
+                "(2, 127.0.0.1:5003)",
+                "(16, 127.0.0.1:5004)",
+            ],
+            seen.GetProperty("fingers")[0].EnumerateArray().Select(text => text.GetString())
+        );
         Assert.Equal(["NOT_FOUND", "The node -5 is not in the chord."], Texts(seen, "unknown"));
-        Assert.Equal(["INVALID_ARGUMENT", "The host must be a name or an IP address of 1 to 255 characters."], Texts(seen, "absurd"));
+        Assert.Equal(
+            ["INVALID_ARGUMENT", "The host must be a name or an IP address of 1 to 255 characters."],
+            Texts(seen, "absurd")
+        );
         Assert.Equal(["UNIMPLEMENTED", "This is the registry: save is for a node."], Texts(seen, "save"));
         Assert.Equal(["Node 24 was deleted successfully", "The node 24 is not in the chord."], Texts(seen, "left"));
     }
@@ -64,7 +86,14 @@ public sealed class PythonPeerTests : IDisposable
         await using var registry = await StartAsync();
         await using var first = PythonPeer.Start("node", registry.Address, FreeAddress.Take());
         var alone = await first.NextAsync();
-        Assert.Equal((24, 5, 24), (alone.GetProperty("id").GetInt32(), alone.GetProperty("m").GetInt32(), alone.GetProperty("predecessor").GetInt32()));
+        Assert.Equal(
+            (24, 5, 24),
+            (
+                alone.GetProperty("id").GetInt32(),
+                alone.GetProperty("m").GetInt32(),
+                alone.GetProperty("predecessor").GetInt32()
+            )
+        );
 
         await using var second = PythonPeer.Start("node", registry.Address, FreeAddress.Take());
         await second.NextAsync("id", 26);
@@ -83,9 +112,11 @@ public sealed class PythonPeerTests : IDisposable
         Assert.Equal([24], registry.Table.Nodes.Select(node => node.Id));
     }
 
-    private static IEnumerable<int> Ints(JsonElement seen, string name) => seen.GetProperty(name).EnumerateArray().Select(number => number.GetInt32());
+    private static IEnumerable<int> Ints(JsonElement seen, string name) =>
+        seen.GetProperty(name).EnumerateArray().Select(number => number.GetInt32());
 
-    private static IEnumerable<string?> Texts(JsonElement seen, string name) => seen.GetProperty(name).EnumerateArray().Select(text => text.GetString());
+    private static IEnumerable<string?> Texts(JsonElement seen, string name) =>
+        seen.GetProperty(name).EnumerateArray().Select(text => text.GetString());
 
     private Task<RegistryUnderTest> StartAsync(int bits = 5) => RegistryUnderTest.StartAsync(_directory["data"], bits);
 }

@@ -51,7 +51,10 @@ public sealed class ClientLineParserTests
     [InlineData("save \u201Cno end")]
     [InlineData("save \u201C")]
     public void A_key_without_its_quotes_is_told_how_to_write_it(string line) =>
-        Assert.Equal(new ClientLine.Wrong("The key stands in quotes: save \"<key>\" <text>"), ClientLineParser.Parse(line));
+        Assert.Equal(
+            new ClientLine.Wrong("The key stands in quotes: save \"<key>\" <text>"),
+            ClientLineParser.Parse(line)
+        );
 
     [Theory]
     [InlineData("connect 127.0.0.1:5000", "127.0.0.1:5000")]
@@ -76,14 +79,32 @@ public sealed class ClientLineParserTests
     [InlineData("findx")]
     [InlineData("\0\u001b[2J")]
     public void Any_other_line_is_told_what_there_is(string line) =>
-        Assert.StartsWith("There is: connect <ip>:<port>, get_info", Assert.IsType<ClientLine.Wrong>(ClientLineParser.Parse(line)).Advice, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "There is: connect <ip>:<port>, get_info",
+            Assert.IsType<ClientLine.Wrong>(ClientLineParser.Parse(line)).Advice,
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public void No_line_breaks_it()
     {
         var seed = TestSeed.Get();
         var random = new Random(seed);
-        string[] parts = ["save", "find", "remove", "connect", " ", "\"", "\u201C", "\u201D", "\u201E", "x", "\ud83d\udddd", "\t"];
+        string[] parts =
+        [
+            "save",
+            "find",
+            "remove",
+            "connect",
+            " ",
+            "\"",
+            "\u201C",
+            "\u201D",
+            "\u201E",
+            "x",
+            "\ud83d\udddd",
+            "\t",
+        ];
         for (var i = 0; i < 20_000; i++)
         {
             var line = string.Concat(Enumerable.Range(0, random.Next(8)).Select(_ => parts[random.Next(parts.Length)]));

@@ -16,17 +16,29 @@ public sealed class ClientSessionTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public async Task Without_a_connection_it_says_so() => Assert.Equal(
-        [
-            "> You are not connected",
-            "> You are not connected",
-            "> You are not connected",
-            "> You are not connected",
-            "> > There is: connect <ip>:<port>, get_info, save \"<key>\" <text>, find <key>, remove <key>, quit",
-            "> The key stands in quotes: save \"<key>\" <text>",
-            "> Shutting down",
-        ],
-        await TypeAsync("get_info", "save \"k\" t", "find k", "remove k", "", "help", "save k t", "quit", "find never"));
+    public async Task Without_a_connection_it_says_so() =>
+        Assert.Equal(
+            [
+                "> You are not connected",
+                "> You are not connected",
+                "> You are not connected",
+                "> You are not connected",
+                "> > There is: connect <ip>:<port>, get_info, save \"<key>\" <text>, find <key>, remove <key>, quit",
+                "> The key stands in quotes: save \"<key>\" <text>",
+                "> Shutting down",
+            ],
+            await TypeAsync(
+                "get_info",
+                "save \"k\" t",
+                "find k",
+                "remove k",
+                "",
+                "help",
+                "save k t",
+                "quit",
+                "find never"
+            )
+        );
 
     [Fact]
     public async Task The_end_of_the_input_is_the_end() => Assert.Equal(["> Shutting down"], await TypeAsync());
@@ -47,7 +59,8 @@ public sealed class ClientSessionTests : IDisposable
                 "> You are not connected with a node",
                 "> Shutting down",
             ],
-            await TypeAsync($"connect {registry.Address}", "get_info", "save \"k\" t", "find k", "remove k"));
+            await TypeAsync($"connect {registry.Address}", "get_info", "save \"k\" t", "find k", "remove k")
+        );
     }
 
     [Fact]
@@ -103,7 +116,9 @@ public sealed class ClientSessionTests : IDisposable
                 "find other key",
                 "remove some key",
                 "remove some key",
-                "quit"));
+                "quit"
+            )
+        );
     }
 
     [Theory]
@@ -112,16 +127,25 @@ public sealed class ClientSessionTests : IDisposable
     [InlineData("127.0.0.1:0")]
     [InlineData("http://127.0.0.1:5000")]
     [InlineData(":5000")]
-    public async Task An_address_that_is_none_has_nobody(string address) => Assert.Equal(
-        ["> There is no Registry/Node on this address", "> You are not connected", "> Shutting down"], await TypeAsync($"connect {address}", "get_info"));
+    public async Task An_address_that_is_none_has_nobody(string address) =>
+        Assert.Equal(
+            ["> There is no Registry/Node on this address", "> You are not connected", "> Shutting down"],
+            await TypeAsync($"connect {address}", "get_info")
+        );
 
     [Fact]
     public async Task An_address_without_anybody_ends_the_connection_before_it()
     {
         await using var registry = await RegistryUnderTest.StartAsync(_directory["data"]);
         Assert.Equal(
-            ["> Connected to registry", "> There is no Registry/Node on this address", "> You are not connected", "> Shutting down"],
-            await TypeAsync($"connect {registry.Address}", $"connect {FreeAddress.Take()}", "get_info"));
+            [
+                "> Connected to registry",
+                "> There is no Registry/Node on this address",
+                "> You are not connected",
+                "> Shutting down",
+            ],
+            await TypeAsync($"connect {registry.Address}", $"connect {FreeAddress.Take()}", "get_info")
+        );
     }
 
     [Fact]
@@ -135,7 +159,10 @@ public sealed class ClientSessionTests : IDisposable
                 return "";
             },
         }.StartAsync();
-        Assert.Equal(["> There is no Registry/Node on this address: it does not say what it is", "> Shutting down"], await TypeAsync($"connect {silent.Address}"));
+        Assert.Equal(
+            ["> There is no Registry/Node on this address: it does not say what it is", "> Shutting down"],
+            await TypeAsync($"connect {silent.Address}")
+        );
     }
 
     [Fact]
@@ -158,7 +185,10 @@ public sealed class ClientSessionTests : IDisposable
     public async Task Somebody_of_another_kind_is_told(string type)
     {
         await using var odd = await new OddPeer { Type = _ => Task.FromResult(type) }.StartAsync();
-        Assert.Equal([$"> There is no Registry/Node on this address: it calls itself '{type}'", "> Shutting down"], await TypeAsync($"connect {odd.Address}"));
+        Assert.Equal(
+            [$"> There is no Registry/Node on this address: it calls itself '{type}'", "> Shutting down"],
+            await TypeAsync($"connect {odd.Address}")
+        );
     }
 
     [Fact]
@@ -168,7 +198,10 @@ public sealed class ClientSessionTests : IDisposable
         var address = FreeAddress.Take();
         web.Urls.Add($"http://{address}");
         await web.StartAsync(TestContext.Current.CancellationToken);
-        Assert.Equal("> There is no Registry/Node on this address: whoever answers does not speak gRPC", (await TypeAsync($"connect {address}"))[0]);
+        Assert.Equal(
+            "> There is no Registry/Node on this address: whoever answers does not speak gRPC",
+            (await TypeAsync($"connect {address}"))[0]
+        );
     }
 
     [Fact]
@@ -176,7 +209,10 @@ public sealed class ClientSessionTests : IDisposable
     {
         await using var odd = await new OddPeer
         {
-            Fingers = _ => Task.FromResult(new gft_output { Id = -7, FingerTable = { "", "(no entry", "(3, a:1)", "\u001b[2J\n" } }),
+            Fingers = _ =>
+                Task.FromResult(
+                    new gft_output { Id = -7, FingerTable = { "", "(no entry", "(3, a:1)", "\u001b[2J\n" } }
+                ),
             Save = _ => new save_output { State = false, Message = "no room\nTrue, k is saved in node 1" },
             Find = () => new find_output(),
             Remove = () => throw new RpcException(new Status(StatusCode.Internal, "a bad day")),
@@ -195,7 +231,8 @@ public sealed class ClientSessionTests : IDisposable
                 $"> {odd.Address}: Internal: a bad day",
                 "> Shutting down",
             ],
-            await TypeAsync($"connect {odd.Address}", "get_info", "save \"k\" t", "find k", "remove k"));
+            await TypeAsync($"connect {odd.Address}", "get_info", "save \"k\" t", "find k", "remove k")
+        );
     }
 
     [Fact]
@@ -222,12 +259,27 @@ public sealed class ClientSessionTests : IDisposable
         }.StartAsync();
         var (family, long1) = ("\ud83d\udc68\u200d\ud83d\udc69 \u202e \u00e9 e\u0301", new string('\u0436', 500_000));
         var lines = await TypeAsync(
-            $"connect {odd.Address}", $"save \"{family}\" {family}", $"save \"long\" {long1}", $"save \"huge\" {new string('x', 5_000_000)}", "save \"\\ \t\" \t");
-        var shown = family.Replace("\u200d", "\\u200d", StringComparison.Ordinal).Replace("\u202e", "\\u202e", StringComparison.Ordinal);
+            $"connect {odd.Address}",
+            $"save \"{family}\" {family}",
+            $"save \"long\" {long1}",
+            $"save \"huge\" {new string('x', 5_000_000)}",
+            "save \"\\ \t\" \t"
+        );
+        var shown = family
+            .Replace("\u200d", "\\u200d", StringComparison.Ordinal)
+            .Replace("\u202e", "\\u202e", StringComparison.Ordinal);
         Assert.Equal([$"> True, {shown} is saved in node 1", "> True, long is saved in node 1"], lines[1..3]);
         Assert.StartsWith($"> {odd.Address}: ResourceExhausted: ", lines[3], StringComparison.Ordinal);
         Assert.Equal(["> True, \\   is saved in node 1", "> Shutting down"], lines[4..]);
-        Assert.Equal(new Dictionary<string, string> { [family] = family, ["long"] = long1, ["\\ \t"] = "\t" }, texts);
+        Assert.Equal(
+            new Dictionary<string, string>
+            {
+                [family] = family,
+                ["long"] = long1,
+                ["\\ \t"] = "\t",
+            },
+            texts
+        );
     }
 
     [Fact]

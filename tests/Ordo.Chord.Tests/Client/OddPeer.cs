@@ -8,7 +8,9 @@ using Ordo.Hosting;
 
 namespace Ordo.Chord.Tests.Client;
 
-/// <summary>Somebody who calls itself something, and answers as the test wants; what the test says nothing of it does not know.</summary>
+/// <summary>
+/// Somebody who calls itself something, and answers as the test wants; what the test says nothing of it does not know.
+/// </summary>
 internal sealed class OddPeer : ChordServices.ChordServicesBase, IAsyncDisposable
 {
     private readonly ServerPorts _port;
@@ -42,8 +44,10 @@ internal sealed class OddPeer : ChordServices.ChordServicesBase, IAsyncDisposabl
         return this;
     }
 
-    public override async Task<connection_type_output> connection_type(connection_type_input request, ServerCallContext context) =>
-        new() { Type = await Type(context) };
+    public override async Task<connection_type_output> connection_type(
+        connection_type_input request,
+        ServerCallContext context
+    ) => new() { Type = await Type(context) };
 
     public override Task<gft_output> get_finger_table(gft_input request, ServerCallContext context) =>
         Fingers?.Invoke(context) ?? base.get_finger_table(request, context);

@@ -19,10 +19,18 @@ public sealed class RingWalkTests
         await using var other = await TellingAsync(peer => DescriptionOf(3, peer));
         await using var bits = await TellingAsync(peer => DescriptionOf(4, peer) with { Bits = 161 });
         await using var nobody = await TellingAsync(_ => new Told(null, 0, 160, 0, []));
-        await using var first = await TellingAsync(peer => DescriptionOf(1, peer) with { Successors = [Ref(2, $"{other.Address}"), Ref(4, $"{bits.Address}"), Ref(5, $"{nobody.Address}")] });
+        await using var first = await TellingAsync(peer =>
+            DescriptionOf(1, peer) with
+            {
+                Successors = [Ref(2, $"{other.Address}"), Ref(4, $"{bits.Address}"), Ref(5, $"{nobody.Address}")],
+            }
+        );
         using var walk = new RingWalk(first.Address);
         var ring = await walk.WalkAsync(Cancellation);
-        Assert.Equal([RingNode.Live, RingNode.Silent, RingNode.Silent, RingNode.Silent], ring.Nodes.Select(node => node.State));
+        Assert.Equal(
+            [RingNode.Live, RingNode.Silent, RingNode.Silent, RingNode.Silent],
+            ring.Nodes.Select(node => node.State)
+        );
         Assert.All(ring.Nodes.Skip(1), node => Assert.Null(node.Keys));
         Assert.Null((await walk.NodeAsync(ring.Nodes[1].Id, Cancellation))!.Kind);
     }
@@ -43,7 +51,12 @@ public sealed class RingWalkTests
     {
         var silent = FreeAddress.Take();
         await using var second = await TellingAsync(peer => DescriptionOf(2, peer));
-        await using var first = await TellingAsync(peer => DescriptionOf(1, peer) with { Successors = [Ref(2, $"{silent}"), Ref(2, $"{second.Address}")] });
+        await using var first = await TellingAsync(peer =>
+            DescriptionOf(1, peer) with
+            {
+                Successors = [Ref(2, $"{silent}"), Ref(2, $"{second.Address}")],
+            }
+        );
         using var walk = new RingWalk(first.Address);
         var ring = await walk.RingAsync(Cancellation);
         Assert.Equal([$"{first.Address}", $"{second.Address}"], ring.Nodes.Select(node => node.Address));
@@ -54,7 +67,12 @@ public sealed class RingWalkTests
     public async Task A_living_node_of_another_make_is_live_and_classic()
     {
         await using var classic = await new OddPeer().StartAsync();
-        await using var first = await TellingAsync(peer => DescriptionOf(1, peer) with { Successors = [Ref(2, $"{classic.Address}")] });
+        await using var first = await TellingAsync(peer =>
+            DescriptionOf(1, peer) with
+            {
+                Successors = [Ref(2, $"{classic.Address}")],
+            }
+        );
         using var walk = new RingWalk(first.Address);
         var node = (await walk.RingAsync(Cancellation)).Nodes[1];
         Assert.Equal((RingNode.Live, null, null), (node.State, node.Keys, node.Copies));
@@ -63,7 +81,8 @@ public sealed class RingWalkTests
 
     private static Told DescriptionOf(int place, string address) => new(Ref(place, address), 1, 160, 0, []);
 
-    private static NodeRef Ref(int place, string address) => new() { Id = RingCodec.ToWire(RingId.FromNumber(place)), Address = address };
+    private static NodeRef Ref(int place, string address) =>
+        new() { Id = RingCodec.ToWire(RingId.FromNumber(place)), Address = address };
 
     private static Task<OddPeer> TellingAsync(Func<string, Told> tell) =>
         new OddPeer { Tell = address => tell(address).ToWire() }.StartAsync();
@@ -71,6 +90,17 @@ public sealed class RingWalkTests
     /// <summary>What a node tells of itself.</summary>
     private sealed record Told(NodeRef? Self, long Keys, int Bits, long Copies, NodeRef[] Successors)
     {
-        public Description ToWire() => new() { Self = Self, Bits = Bits, Hash = "sha1", Mode = "ring", Replicas = 1, Keys = Keys, Copies = Copies, Successors = { Successors } };
+        public Description ToWire() =>
+            new()
+            {
+                Self = Self,
+                Bits = Bits,
+                Hash = "sha1",
+                Mode = "ring",
+                Replicas = 1,
+                Keys = Keys,
+                Copies = Copies,
+                Successors = { Successors },
+            };
     }
 }

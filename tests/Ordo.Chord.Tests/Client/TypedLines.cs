@@ -18,7 +18,8 @@ internal sealed class TypedLines : TextReader, IAsyncDisposable
     public void End() => _lines.CompleteAdding();
 
     /// <summary>Completes when the reader waits for the next line: it has answered all before.</summary>
-    public Task AllReadAsync() => _waiting.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+    public Task AllReadAsync() =>
+        _waiting.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
 
     public override string? ReadLine()
     {

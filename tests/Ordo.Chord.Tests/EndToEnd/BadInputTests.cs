@@ -3,7 +3,9 @@ using Ordo.Chord.Tests.Hosting;
 
 namespace Ordo.Chord.Tests.EndToEnd;
 
-/// <summary>What makes no sense, or cannot be done, is one line that says what to do, and the right exit code.</summary>
+/// <summary>
+/// What makes no sense, or cannot be done, is one line that says what to do, and the right exit code.
+/// </summary>
 [Tier(TestTier.Integration)]
 public sealed class BadInputTests : IDisposable
 {
@@ -43,7 +45,10 @@ public sealed class BadInputTests : IDisposable
         var (code, output, errors) = await RunAsync(["chord", .. arguments.Split(' '), "--node", $"{nobody}"]);
         Assert.Equal(1, code);
         Assert.Empty(output);
-        Assert.Equal($"ordo: no node answers at {nobody}: start one with 'ordo chord up', or name another with --node.", Assert.Single(errors));
+        Assert.Equal(
+            $"ordo: no node answers at {nobody}: start one with 'ordo chord up', or name another with --node.",
+            Assert.Single(errors)
+        );
     }
 
     [Fact]
@@ -52,7 +57,11 @@ public sealed class BadInputTests : IDisposable
         var registry = FreeAddress.Take();
         var (code, _, errors) = await RunAsync(["chord", "node", $"{registry}", $"{FreeAddress.Take()}"]);
         Assert.Equal(1, code);
-        Assert.Contains($"start one with 'ordo chord registry {registry} 5'", Assert.Single(errors), StringComparison.Ordinal);
+        Assert.Contains(
+            $"start one with 'ordo chord registry {registry} 5'",
+            Assert.Single(errors),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -60,7 +69,10 @@ public sealed class BadInputTests : IDisposable
     {
         await using var node = await OneNode.StartAsync();
         var taken = await RunAsync(["chord", "node", node.Address]);
-        Assert.Equal((1, $"ordo: {node.Address} is taken: stop what listens there, or choose another port."), (taken.ExitCode, Assert.Single(taken.Errors)));
+        Assert.Equal(
+            (1, $"ordo: {node.Address} is taken: stop what listens there, or choose another port."),
+            (taken.ExitCode, Assert.Single(taken.Errors))
+        );
         var other = await RunAsync(["chord", "node", $"{FreeAddress.Take()}", "--join", node.Address, "--bits", "8"]);
         Assert.Equal(1, other.ExitCode);
         Assert.Contains("give it the same --bits", Assert.Single(other.Errors), StringComparison.Ordinal);
@@ -74,9 +86,21 @@ public sealed class BadInputTests : IDisposable
         var put = await ChordProgram.RunAsync(_directory.Path, largest, "put", "large", "-", "--node", node.Address);
         Assert.Equal(0, put.ExitCode);
         Assert.Equal([largest], (await RunAsync(["chord", "get", "large", "--node", node.Address])).Output);
-        var more = await ChordProgram.RunAsync(_directory.Path, largest + "y", "put", "larger", "-", "--node", node.Address);
+        var more = await ChordProgram.RunAsync(
+            _directory.Path,
+            largest + "y",
+            "put",
+            "larger",
+            "-",
+            "--node",
+            node.Address
+        );
         Assert.Equal(1, more.ExitCode);
-        Assert.Contains("the text has 1048577 bytes or more, allowed are 1048576", Assert.Single(more.Errors), StringComparison.Ordinal);
+        Assert.Contains(
+            "the text has 1048577 bytes or more, allowed are 1048576",
+            Assert.Single(more.Errors),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -93,7 +117,11 @@ public sealed class BadInputTests : IDisposable
         await using var node = await OneNode.StartAsync();
         var (code, _, errors) = await RunAsync(["chord", "node", node.Address, $"{FreeAddress.Take()}"]);
         Assert.Equal(1, code);
-        Assert.StartsWith($"ordo: {node.Address} is a node, not a registry: ", Assert.Single(errors), StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"ordo: {node.Address} is a node, not a registry: ",
+            Assert.Single(errors),
+            StringComparison.Ordinal
+        );
     }
 
     private Task<Finished> RunAsync(string[] arguments) => RunningProgram.RunOrdoAsync(_directory.Path, arguments);

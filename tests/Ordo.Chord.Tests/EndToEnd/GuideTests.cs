@@ -23,7 +23,11 @@ public sealed class GuideTests : IDisposable
         await up.LineAsync(line => line.StartsWith("kill -9", StringComparison.Ordinal));
         foreach (var command in Commands.Skip(1))
         {
-            await using var typed = RunningProgram.Shell(_directory.Path, command, ChordProgram.At($"127.0.0.1:{basePort + 10}"));
+            await using var typed = RunningProgram.Shell(
+                _directory.Path,
+                command,
+                ChordProgram.At($"127.0.0.1:{basePort + 10}")
+            );
             var code = await typed.ExitAsync();
             Assert.True(code == 0, $"{command}: {string.Join('\n', typed.Errors)}");
             Assert.NotEmpty(typed.Output);

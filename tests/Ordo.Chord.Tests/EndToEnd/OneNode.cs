@@ -15,18 +15,27 @@ internal sealed class OneNode : IAsyncDisposable
     public string Address { get; }
 
     /// <summary>Starts it.</summary>
-    public static Task<OneNode> StartAsync() => TestSetup.RetryAsync(async () =>
-    {
-        var address = FreeAddress.Take();
-        try
+    public static Task<OneNode> StartAsync() =>
+        TestSetup.RetryAsync(async () =>
         {
-            return new OneNode(await NodeServer.StartAsync(new NodeServerOptions(address), TextWriter.Null, _ => { }, TestContext.Current.CancellationToken), address.ToString());
-        }
-        catch (PortException failure)
-        {
-            throw new TestSetupException(failure.Message, failure);
-        }
-    });
+            var address = FreeAddress.Take();
+            try
+            {
+                return new OneNode(
+                    await NodeServer.StartAsync(
+                        new NodeServerOptions(address),
+                        TextWriter.Null,
+                        _ => { },
+                        TestContext.Current.CancellationToken
+                    ),
+                    address.ToString()
+                );
+            }
+            catch (PortException failure)
+            {
+                throw new TestSetupException(failure.Message, failure);
+            }
+        });
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _server.DisposeAsync();

@@ -13,9 +13,15 @@ internal sealed class RingOfProcesses : IAsyncDisposable
     private RingOfProcesses(RunningProgram up, JsonElement told)
     {
         _up = up;
-        Addresses = [.. told.GetProperty("nodes").EnumerateArray().Select(node => node.GetProperty("address").GetString()!)];
+        Addresses =
+        [
+            .. told.GetProperty("nodes").EnumerateArray().Select(node => node.GetProperty("address").GetString()!),
+        ];
         Pages = [.. told.GetProperty("nodes").EnumerateArray().Select(node => node.GetProperty("page").GetString()!)];
-        ProcessIds = [.. told.GetProperty("nodes").EnumerateArray().Select(node => node.GetProperty("processId").GetInt32())];
+        ProcessIds =
+        [
+            .. told.GetProperty("nodes").EnumerateArray().Select(node => node.GetProperty("processId").GetInt32()),
+        ];
     }
 
     /// <summary>The nodes.</summary>
@@ -36,13 +42,25 @@ internal sealed class RingOfProcesses : IAsyncDisposable
     /// <summary>Starts a ring below a folder, on ports nobody listens on.</summary>
     public static async Task<RingOfProcesses> StartAsync(string folder, int nodes, params string[] more)
     {
-        string[] arguments = ["up", "--json", "--nodes", $"{nodes}", "--base-port", $"{BasePort(nodes)}", ParentPipe.Word, .. more];
+        string[] arguments =
+        [
+            "up",
+            "--json",
+            "--nodes",
+            $"{nodes}",
+            "--base-port",
+            $"{BasePort(nodes)}",
+            ParentPipe.Word,
+            .. more,
+        ];
         return await AsToldAsync(ChordProgram.Start(folder, arguments));
     }
 
     /// <summary>Starts a ring in a group of processes of its own, as a shell does in a terminal.</summary>
     public static Task<RingOfProcesses> StartGroupAsync(string folder, int nodes) =>
-        AsToldAsync(ChordProgram.StartGroup(folder, "up", "--json", "--nodes", $"{nodes}", "--base-port", $"{BasePort(nodes)}"));
+        AsToldAsync(
+            ChordProgram.StartGroup(folder, "up", "--json", "--nodes", $"{nodes}", "--base-port", $"{BasePort(nodes)}")
+        );
 
     /// <summary>A base port with free ones above it.</summary>
     public static int BasePort(int nodes) => FreePorts.Range(PortsPerNode * (nodes + 1));
@@ -51,7 +69,8 @@ internal sealed class RingOfProcesses : IAsyncDisposable
     public Task<int> StopAsync() => _up.StopAsync();
 
     /// <summary>What it tells of the end of a process; waits for it.</summary>
-    public Task<string> EndAsync() => _up.ErrorAsync(line => line.Contains("this starts it again", StringComparison.Ordinal));
+    public Task<string> EndAsync() =>
+        _up.ErrorAsync(line => line.Contains("this starts it again", StringComparison.Ordinal));
 
     /// <summary>Presses Ctrl-C, and waits.</summary>
     public Task<int> InterruptGroupAsync() => _up.InterruptGroupAsync();

@@ -18,18 +18,26 @@ public sealed class UpTests : IDisposable
     public async Task A_text_outlives_the_process_that_owned_it()
     {
         await using var ring = await RingOfProcesses.StartAsync(_directory.Path, 4);
-        var owner = (await RunAsync(["put", "Kazan", "This is text for Kazan", "--node", ring.Addresses[0], "--json"])).Single();
+        var owner = (
+            await RunAsync(["put", "Kazan", "This is text for Kazan", "--node", ring.Addresses[0], "--json"])
+        ).Single();
         var address = JsonDocument.Parse(owner).RootElement.GetProperty("node").GetString()!;
         var victim = Enumerable.Range(0, 4).Single(i => ring.Addresses[i] == address);
         Signals.KillProcess(ring.ProcessIds[victim]);
 
         var other = ring.Addresses[(victim + 1) % 4];
         Assert.Equal(["This is text for Kazan"], await RunUntilMendedAsync(["get", "Kazan", "--node", other]));
-        Assert.Equal(["removed"], (await RunAsync(["rm", "Kazan", "--node", other])).Select(line => line.Split(' ')[0]));
+        Assert.Equal(
+            ["removed"],
+            (await RunAsync(["rm", "Kazan", "--node", other])).Select(line => line.Split(' ')[0])
+        );
         Assert.Equal((1, "ordo: there is no text under 'Kazan'."), await FailAsync(["get", "Kazan", "--node", other]));
         Assert.Equal((1, "ordo: there is no text under 'Kazan'."), await FailAsync(["rm", "Kazan", "--node", other]));
         Assert.Equal(0, await ring.StopAsync());
-        Assert.Contains(ring.Errors, line => line.Contains("killed by signal 9", StringComparison.Ordinal) && line.Contains($"chord node {address}", StringComparison.Ordinal));
+        Assert.Contains(ring.Errors, line =>
+            line.Contains("killed by signal 9", StringComparison.Ordinal)
+            && line.Contains($"chord node {address}", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -40,7 +48,8 @@ public sealed class UpTests : IDisposable
         var (code, output, _) = await ChordProgram.RunAsync(
             _directory.Path,
             $"connect {registry}\nget_info\nconnect {ring.Addresses[3]}\nsave “Kazan” This is text for Kazan\nfind Kazan\nsave \"Kazan\" again\nremove Kazan\nremove Kazan\nfind Kazan\nquit\n",
-            "client");
+            "client"
+        );
         Assert.Equal(0, code);
         int[] ids = [24, 26, 2, 16, 31, 25];
         Assert.Equal<string>(
@@ -57,7 +66,8 @@ public sealed class UpTests : IDisposable
                 "> False, Kazan does not exist in node 24",
                 "> Shutting down",
             ],
-            output);
+            output
+        );
         Assert.Equal(0, await ring.StopAsync());
     }
 
@@ -80,11 +90,25 @@ public sealed class UpTests : IDisposable
     {
         await using var ring = await RingOfProcesses.StartAsync(_directory.Path, 2);
         var list = await RunAsync(["ring", "--node", ring.Addresses[1]]);
-        Assert.All(ring.Addresses, address => Assert.Contains(list, line => line.Contains(address, StringComparison.Ordinal)));
-        var json = JsonDocument.Parse((await RunAsync(["ring", "--node", ring.Addresses[0], "--json"])).Single()).RootElement;
-        Assert.Equal(ring.Addresses.Order(StringComparer.Ordinal), json.GetProperty("nodes").EnumerateArray().Select(node => node.GetProperty("address").GetString()!).Order(StringComparer.Ordinal));
+        Assert.All(ring.Addresses, address =>
+            Assert.Contains(list, line => line.Contains(address, StringComparison.Ordinal))
+        );
+        var json = JsonDocument
+            .Parse((await RunAsync(["ring", "--node", ring.Addresses[0], "--json"])).Single())
+            .RootElement;
+        Assert.Equal(
+            ring.Addresses.Order(StringComparer.Ordinal),
+            json.GetProperty("nodes")
+                .EnumerateArray()
+                .Select(node => node.GetProperty("address").GetString()!)
+                .Order(StringComparer.Ordinal)
+        );
         using var http = new HttpClient();
-        Assert.Contains("<title", await http.GetStringAsync(new Uri(ring.Pages[0]), TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        Assert.Contains(
+            "<title",
+            await http.GetStringAsync(new Uri(ring.Pages[0]), TestContext.Current.CancellationToken),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -92,7 +116,9 @@ public sealed class UpTests : IDisposable
     {
         await using var ring = await RingOfProcesses.StartGroupAsync(_directory.Path, 3);
         Assert.Equal(0, await ring.InterruptGroupAsync());
-        Assert.All(ring.Errors, line => Assert.EndsWith("trying again until somebody does", line, StringComparison.Ordinal)); // While it began, on a busy machine.
+        Assert.All(ring.Errors, line =>
+            Assert.EndsWith("trying again until somebody does", line, StringComparison.Ordinal)
+        ); // While it began, on a busy machine.
         Assert.Single(ring.Output);
         Assert.All(ring.ProcessIds, id => Assert.Throws<ArgumentException>(() => Process.GetProcessById(id)));
     }
@@ -109,8 +135,19 @@ public sealed class UpTests : IDisposable
     public async Task A_port_that_is_taken_is_one_line_and_somebody_elses_registry_is_left_alone()
     {
         await using var registry = await RegistryUnderTest.StartAsync(_directory["data"]);
-        var taken = await FailAsync(["up", "--nodes", "1", "--registry", "5", "--base-port", $"{registry.Address.Port}"]);
-        Assert.Equal((1, $"ordo: {registry.Address} is taken: stop what listens there, or choose another port."), taken);
+        var taken = await FailAsync([
+            "up",
+            "--nodes",
+            "1",
+            "--registry",
+            "5",
+            "--base-port",
+            $"{registry.Address.Port}",
+        ]);
+        Assert.Equal(
+            (1, $"ordo: {registry.Address} is taken: stop what listens there, or choose another port."),
+            taken
+        );
         Assert.Empty(registry.Table.Nodes);
     }
 
@@ -119,7 +156,11 @@ public sealed class UpTests : IDisposable
     {
         await using var ring = await RingOfProcesses.StartAsync(_directory.Path, 2);
         Signals.KillProcess(ring.ProcessIds[0]);
-        Assert.Contains($"chord node {ring.Addresses[0]} --join {ring.Addresses[1]} ", await ring.EndAsync(), StringComparison.Ordinal);
+        Assert.Contains(
+            $"chord node {ring.Addresses[0]} --join {ring.Addresses[1]} ",
+            await ring.EndAsync(),
+            StringComparison.Ordinal
+        );
     }
 
     /// <summary>Runs a verb until the ring has found out that a node is gone.</summary>
@@ -129,7 +170,11 @@ public sealed class UpTests : IDisposable
         while (true)
         {
             var (code, output, errors) = await ChordProgram.RunAsync(_directory.Path, "", arguments);
-            if (code == 0 || limit.Elapsed > Until.Limit || errors.Any(line => line.Contains("there is no text", StringComparison.Ordinal)))
+            if (
+                code == 0
+                || limit.Elapsed > Until.Limit
+                || errors.Any(line => line.Contains("there is no text", StringComparison.Ordinal))
+            )
             {
                 Assert.True(code == 0, string.Join('\n', errors));
                 return output;

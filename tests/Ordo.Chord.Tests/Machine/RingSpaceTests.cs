@@ -3,7 +3,10 @@ using Ordo.Chord.Machine;
 
 namespace Ordo.Chord.Tests.Machine;
 
-/// <summary>Places on rings of every size: arithmetic that goes round, and the places of keys as other implementations compute them.</summary>
+/// <summary>
+/// Places on rings of every size: arithmetic that goes round, and the places of keys as other implementations compute
+/// them.
+/// </summary>
 public sealed class RingSpaceTests
 {
     private static readonly RingSpace Five = new(5, KeyHash.Adler32);
@@ -38,7 +41,10 @@ public sealed class RingSpaceTests
             Assert.Equal(number % size, space.ToNumber(place));
             for (var finger = 0; finger < bits; finger++)
             {
-                Assert.Equal((number + (BigInteger.One << finger)) % size, space.ToNumber(space.FingerStart(place, finger)));
+                Assert.Equal(
+                    (number + (BigInteger.One << finger)) % size,
+                    space.ToNumber(space.FingerStart(place, finger))
+                );
             }
 
             Assert.True(RingId.TryParse(place.ToString(), out var read));
@@ -59,9 +65,13 @@ public sealed class RingSpaceTests
                 {
                     place = (place + 1) % 32;
                     expected.Add(place);
-                }
-                while (place != to);
-                Assert.Equal(expected.Order(), Enumerable.Range(0, 32).Where(at => Five.FromNumber(at).IsIn(Five.FromNumber(from), Five.FromNumber(to))));
+                } while (place != to);
+                Assert.Equal(
+                    expected.Order(),
+                    Enumerable
+                        .Range(0, 32)
+                        .Where(at => Five.FromNumber(at).IsIn(Five.FromNumber(from), Five.FromNumber(to)))
+                );
             }
         }
     }

@@ -7,15 +7,35 @@ using Ordo.Chord.Machine.Messages;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>Messages of every kind, made of whatever their constructors take: a kind that is new is among them.</summary>
+/// <summary>
+/// Messages of every kind, made of whatever their constructors take: a kind that is new is among them.
+/// </summary>
 internal sealed class AnyMessage(Random random)
 {
     private static readonly NullabilityInfoContext Nullability = new();
 
-    private static readonly string[] Texts = ["", " ", "Kazan", "“some” key", "0", "24", "ключ", "\u0000", "\uffff", "👑 a 👑", new('x', 70_000)];
+    private static readonly string[] Texts =
+    [
+        "",
+        " ",
+        "Kazan",
+        "“some” key",
+        "0",
+        "24",
+        "ключ",
+        "\u0000",
+        "\uffff",
+        "👑 a 👑",
+        new('x', 70_000),
+    ];
 
     /// <summary>Every kind of message there is.</summary>
-    public static IReadOnlyList<Type> Kinds { get; } = [.. typeof(RingMessage).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(RingMessage)) && !type.IsAbstract)];
+    public static IReadOnlyList<Type> Kinds { get; } =
+    [
+        .. typeof(RingMessage)
+            .Assembly.GetTypes()
+            .Where(type => type.IsSubclassOf(typeof(RingMessage)) && !type.IsAbstract),
+    ];
 
     /// <summary>A message of a kind.</summary>
     public RingMessage Make(Type kind)
@@ -23,8 +43,15 @@ internal sealed class AnyMessage(Random random)
         var message = (RingMessage)New(kind);
         return message switch
         {
-            Outcome { Owner: null, Kind: OutcomeKind.Done or OutcomeKind.Exists or OutcomeKind.Absent } outcome => outcome with { Kind = OutcomeKind.Unknown },
-            Operation { Kind: OperationKind.Save or OperationKind.Put } operation => operation with { Text = operation.Text ?? "" },
+            Outcome { Owner: null, Kind: OutcomeKind.Done or OutcomeKind.Exists or OutcomeKind.Absent } outcome =>
+                outcome with
+                {
+                    Kind = OutcomeKind.Unknown,
+                },
+            Operation { Kind: OperationKind.Save or OperationKind.Put } operation => operation with
+            {
+                Text = operation.Text ?? "",
+            },
             Operation operation => operation with { Text = null },
             _ => message,
         };
@@ -34,16 +61,18 @@ internal sealed class AnyMessage(Random random)
     public Envelope Put(RingMessage message) => new(Node(), Node(), message);
 
     /// <summary>All that a message says, as text.</summary>
-    public static string Show(object? value) => value switch
-    {
-        null => "null",
-        string text => $"'{text}'",
-        RingId id => $"{id}",
-        IEnumerable list => $"[{string.Join(", ", list.Cast<object?>().Select(Show))}]",
-        IFormattable plain => plain.ToString(null, CultureInfo.InvariantCulture),
-        bool flag => $"{flag}",
-        _ => $"{value.GetType().Name}({string.Join(", ", Told(value.GetType()).Select(property => $"{property.Name} = {Show(property.GetValue(value))}"))})",
-    };
+    public static string Show(object? value) =>
+        value switch
+        {
+            null => "null",
+            string text => $"'{text}'",
+            RingId id => $"{id}",
+            IEnumerable list => $"[{string.Join(", ", list.Cast<object?>().Select(Show))}]",
+            IFormattable plain => plain.ToString(null, CultureInfo.InvariantCulture),
+            bool flag => $"{flag}",
+            _ =>
+                $"{value.GetType().Name}({string.Join(", ", Told(value.GetType()).Select(property => $"{property.Name} = {Show(property.GetValue(value))}"))})",
+        };
 
     /// <summary>The properties that a message is made of: those that can be set.</summary>
     private static PropertyInfo[] Told(Type type) => [.. type.GetProperties().Where(property => property.CanWrite)];
@@ -52,7 +81,10 @@ internal sealed class AnyMessage(Random random)
     {
         var constructor = type.GetConstructors().MaxBy(constructor => constructor.GetParameters().Length)!;
         var made = constructor.Invoke([.. constructor.GetParameters().Select(Argument)]);
-        foreach (var more in Told(type).ExceptBy(constructor.GetParameters().Select(parameter => parameter.Name!), property => property.Name))
+        foreach (
+            var more in Told(type)
+                .ExceptBy(constructor.GetParameters().Select(parameter => parameter.Name!), property => property.Name)
+        )
         {
             more.SetValue(made, Value(more.PropertyType, maxCount: 5));
         }
@@ -70,7 +102,9 @@ internal sealed class AnyMessage(Random random)
         }
 
         // An empty problem is none.
-        return parameter.Name == "Problem" ? "too late" : Value(type, parameter.Name == nameof(Entry.Earlier) ? Entry.MaxEarlier : 5);
+        return parameter.Name == "Problem"
+            ? "too late"
+            : Value(type, parameter.Name == nameof(Entry.Earlier) ? Entry.MaxEarlier : 5);
     }
 
     private object Value(Type type, int maxCount)

@@ -21,16 +21,19 @@ internal static class Eventually
     }
 
     /// <inheritdoc cref="TrueAsync(Func{Task{bool}}, Func{string})"/>
-    public static Task<TimeSpan> TrueAsync(Func<bool> condition, string problem) => TrueAsync(() => Task.FromResult(condition()), () => problem);
+    public static Task<TimeSpan> TrueAsync(Func<bool> condition, string problem) =>
+        TrueAsync(() => Task.FromResult(condition()), () => problem);
 
     /// <summary>Waits until somebody who is about to begin answers.</summary>
-    public static Task AnswersAsync(ClassicPeer peer) => TrueAsync(
-        async () =>
-        {
-            await peer.ConnectionTypeAsync(TestContext.Current.CancellationToken);
-            return true;
-        },
-        () => "Nobody answers.");
+    public static Task AnswersAsync(ClassicPeer peer) =>
+        TrueAsync(
+            async () =>
+            {
+                await peer.ConnectionTypeAsync(TestContext.Current.CancellationToken);
+                return true;
+            },
+            () => "Nobody answers."
+        );
 
     private static async Task<bool> HoldsAsync(Func<Task<bool>> condition)
     {

@@ -19,7 +19,12 @@ public sealed class KilledNodeTests(ITestOutputHelper output) : IDisposable
     public async Task Every_key_is_found_again_through_every_other_node()
     {
         await using var ring = await RingOfProcesses.StartAsync(_directory.Path, 6);
-        var clients = ring.Addresses.Select(address => new RingClient(HostAndPort.TryParse(address, out var parsed) ? parsed : throw new UnreachableException(), RegistryUnderTest.Limit)).ToList();
+        var clients = ring
+            .Addresses.Select(address => new RingClient(
+                HostAndPort.TryParse(address, out var parsed) ? parsed : throw new UnreachableException(),
+                RegistryUnderTest.Limit
+            ))
+            .ToList();
         var keys = Enumerable.Range(0, 60).Select(i => $"key {i}").ToList();
         foreach (var key in keys)
         {
@@ -32,11 +37,16 @@ public sealed class KilledNodeTests(ITestOutputHelper output) : IDisposable
         {
             foreach (var client in clients.Where(client => client != clients[2]))
             {
-                await Eventually.TrueAsync(async () => (await client.GetAsync(key, Token)).Text == $"text of {key}", () => $"{key} is not found through {client.Address}.");
+                await Eventually.TrueAsync(
+                    async () => (await client.GetAsync(key, Token)).Text == $"text of {key}",
+                    () => $"{key} is not found through {client.Address}."
+                );
             }
         }
 
-        output.WriteLine($"all keys found through all nodes {TimeProvider.System.GetElapsedTime(killed)} after the kill");
+        output.WriteLine(
+            $"all keys found through all nodes {TimeProvider.System.GetElapsedTime(killed)} after the kill"
+        );
         clients.ForEach(client => client.Dispose());
     }
 }

@@ -27,7 +27,8 @@ public sealed class LeftBehindTests(ITestOutputHelper output) : IDisposable
                 GC.WaitForPendingFinalizers();
                 return !hosts.Exists(host => host.IsAlive);
             },
-            "Something still holds a host.");
+            "Something still holds a host."
+        );
     }
 
     [Fact]
@@ -36,11 +37,17 @@ public sealed class LeftBehindTests(ITestOutputHelper output) : IDisposable
         await using var ring = await RunningRing.JoinedAsync(6, new Random(1));
         var (began, used) = (TimeProvider.System.GetTimestamp(), Environment.CpuUsage.TotalTime);
         var turns = ring.Nodes.Sum(node => node.Server.Host.Turns);
-        await Eventually.TrueAsync(() => TimeProvider.System.GetElapsedTime(began) > TimeSpan.FromSeconds(2), "Time stands still.");
+        await Eventually.TrueAsync(
+            () => TimeProvider.System.GetElapsedTime(began) > TimeSpan.FromSeconds(2),
+            "Time stands still."
+        );
         turns = ring.Nodes.Sum(node => node.Server.Host.Turns) - turns;
-        output.WriteLine($"{turns} turns of 6 nodes and {(Environment.CpuUsage.TotalTime - used).TotalMilliseconds} ms of processor in 2 s, other tests included");
+        output.WriteLine(
+            $"{turns} turns of 6 nodes and {(Environment.CpuUsage.TotalTime - used).TotalMilliseconds} ms of processor in 2 s, other tests included"
+        );
 
-        // Each node asks four times a second for a finger and twice for its neighbours, and answers as many: some turns for each, and not the thousands of a timer that runs wild.
+        // Each node asks four times a second for a finger and twice for its neighbours, and answers as many: some turns
+        // for each, and not the thousands of a timer that runs wild.
         Assert.InRange(turns, 1, 6 * 2 * 200);
     }
 
@@ -69,8 +76,18 @@ public sealed class LeftBehindTests(ITestOutputHelper output) : IDisposable
         return (ports, hosts);
     }
 
-    private static bool Listens(HashSet<int> ports) => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(listener => ports.Contains(listener.Port));
+    private static bool Listens(HashSet<int> ports) =>
+        IPGlobalProperties
+            .GetIPGlobalProperties()
+            .GetActiveTcpListeners()
+            .Any(listener => ports.Contains(listener.Port));
 
-    private static int Connections(HashSet<int> ports) => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections()
-        .Count(connection => connection.State == TcpState.Established && (ports.Contains(connection.LocalEndPoint.Port) || ports.Contains(connection.RemoteEndPoint.Port)));
+    private static int Connections(HashSet<int> ports) =>
+        IPGlobalProperties
+            .GetIPGlobalProperties()
+            .GetActiveTcpConnections()
+            .Count(connection =>
+                connection.State == TcpState.Established
+                && (ports.Contains(connection.LocalEndPoint.Port) || ports.Contains(connection.RemoteEndPoint.Port))
+            );
 }

@@ -8,7 +8,10 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>A registry's ring in which nodes of ours and of others stand side by side, as a program sees it that speaks the teaching protocol.</summary>
+/// <summary>
+/// A registry's ring in which nodes of ours and of others stand side by side, as a program sees it that speaks the
+/// teaching protocol.
+/// </summary>
 /// <param name="registry">The registry, whoever wrote it.</param>
 internal sealed class MixedRing(HostAndPort registry) : IAsyncDisposable
 {
@@ -28,7 +31,12 @@ internal sealed class MixedRing(HostAndPort registry) : IAsyncDisposable
     /// <summary>Starts a node of ours.</summary>
     public async Task<NodeServer> StartOursAsync()
     {
-        var node = await NodeServer.StartAsync(new NodeServerOptions(FreeAddress.Take()) { Registry = registry }, TextWriter.Null, _ => { }, Cancellation);
+        var node = await NodeServer.StartAsync(
+            new NodeServerOptions(FreeAddress.Take()) { Registry = registry },
+            TextWriter.Null,
+            _ => { },
+            Cancellation
+        );
         _ours.Add(node);
         return node;
     }
@@ -40,7 +48,10 @@ internal sealed class MixedRing(HostAndPort registry) : IAsyncDisposable
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         limit.CancelAfter(Limit);
         using var peer = new ClassicPeer(registry, Limit);
-        while (await TableAsync(peer, limit.Token) is var table && (table.Nodes.Count != count || !await IsSettledAsync(table, limit.Token)))
+        while (
+            await TableAsync(peer, limit.Token) is var table
+            && (table.Nodes.Count != count || !await IsSettledAsync(table, limit.Token))
+        )
         {
             limit.Token.ThrowIfCancellationRequested();
         }
@@ -103,12 +114,20 @@ internal sealed class MixedRing(HostAndPort registry) : IAsyncDisposable
         return true;
     }
 
-    private static async Task<bool> HasFingersAsync(ClassicPeer peer, RegistryTable table, RegisteredNode node, CancellationToken cancellation)
+    private static async Task<bool> HasFingersAsync(
+        ClassicPeer peer,
+        RegistryTable table,
+        RegisteredNode node,
+        CancellationToken cancellation
+    )
     {
         try
         {
             var told = await peer.GetFingerTableAsync(cancellation);
-            return told.Id == node.Id && told.FingerTable.SequenceEqual(table.FingersOf(node).Select(finger => new ClassicEntry(finger.Id, finger.Address).ToString()));
+            return told.Id == node.Id
+                && told.FingerTable.SequenceEqual(
+                    table.FingersOf(node).Select(finger => new ClassicEntry(finger.Id, finger.Address).ToString())
+                );
         }
         catch (RpcException failure) when (failure.StatusCode == StatusCode.Unavailable)
         {

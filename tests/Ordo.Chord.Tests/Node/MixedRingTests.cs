@@ -36,7 +36,13 @@ public sealed class MixedRingTests : IDisposable
     public async Task Keys_are_found_through_every_node_of_the_ring_of_another_registry()
     {
         var registry = FreeAddress.Take();
-        await using var python = PythonPeer.Start("ring", MixedRing.Bits, registry, FreeAddress.Take(), FreeAddress.Take());
+        await using var python = PythonPeer.Start(
+            "ring",
+            MixedRing.Bits,
+            registry,
+            FreeAddress.Take(),
+            FreeAddress.Take()
+        );
         await python.NextAsync();
         await using var ring = new MixedRing(registry);
         await ring.StartOursAsync();
@@ -50,7 +56,13 @@ public sealed class MixedRingTests : IDisposable
     public async Task A_node_of_ours_takes_its_range_over_from_another_and_hands_it_back()
     {
         var registry = FreeAddress.Take();
-        await using var python = PythonPeer.Start("ring", MixedRing.Bits, registry, FreeAddress.Take(), FreeAddress.Take());
+        await using var python = PythonPeer.Start(
+            "ring",
+            MixedRing.Bits,
+            registry,
+            FreeAddress.Take(),
+            FreeAddress.Take()
+        );
         await python.NextAsync();
         await using var ring = new MixedRing(registry);
         await ring.SettleAsync(2);
@@ -69,10 +81,15 @@ public sealed class MixedRingTests : IDisposable
     private static async Task<IReadOnlyList<string>> SaveAsync(MixedRing ring, int count)
     {
         var random = new Random(TestSeed.Get());
-        var keys = Enumerable.Range(0, count).Select(_ => new string(random.GetItems("abcdefghijklmnopqrstuvwxyz".AsSpan(), 12))).ToList();
+        var keys = Enumerable
+            .Range(0, count)
+            .Select(_ => new string(random.GetItems("abcdefghijklmnopqrstuvwxyz".AsSpan(), 12)))
+            .ToList();
         foreach (var key in keys)
         {
-            var saved = await ring.Peers.ElementAt(random.Next(ring.Peers.Count)).SaveAsync(key, $"text of {key}", Cancellation);
+            var saved = await ring
+                .Peers.ElementAt(random.Next(ring.Peers.Count))
+                .SaveAsync(key, $"text of {key}", Cancellation);
             Assert.Equal((true, $"{(await ring.OwnerAsync(key)).Id}"), (saved.State, saved.Message));
         }
 
@@ -87,7 +104,10 @@ public sealed class MixedRingTests : IDisposable
             foreach (var peer in ring.Peers)
             {
                 var found = await peer.FindAsync(key, Cancellation);
-                Assert.Equal((true, owner.Id, owner.Address, ClassicTexts.Found(key, owner.Id)), (found.State, found.Id, found.Addr, found.Message));
+                Assert.Equal(
+                    (true, owner.Id, owner.Address, ClassicTexts.Found(key, owner.Id)),
+                    (found.State, found.Id, found.Addr, found.Message)
+                );
             }
         }
     }

@@ -19,7 +19,10 @@ internal sealed class OddRegistry : ChordServices.ChordServicesBase, IAsyncDispo
 
     public HostAndPort Address { get; } = FreeAddress.Take();
 
-    /// <summary>The nodes that registered, with the ids 8, 16, 24, 1, 9, … of a ring of 5 bits; an address that comes again gets the next id.</summary>
+    /// <summary>
+    /// The nodes that registered, with the ids 8, 16, 24, 1, 9, … of a ring of 5 bits; an address that comes again gets
+    /// the next id.
+    /// </summary>
     public IReadOnlyList<ClassicEntry> Nodes => _nodes;
 
     /// <summary>How often a table was asked for.</summary>
@@ -64,7 +67,11 @@ internal sealed class OddRegistry : ChordServices.ChordServicesBase, IAsyncDispo
         {
             var others = _nodes.Select(node => node.Id).Where(other => other != id).DefaultIfEmpty(id);
             var predecessor = others.MinBy(other => (id - other + 32) % 32);
-            var truth = new pft_output { Predecessor = predecessor, FingerTable = { _nodes.Select(node => $"{node}") } };
+            var truth = new pft_output
+            {
+                Predecessor = predecessor,
+                FingerTable = { _nodes.Select(node => $"{node}") },
+            };
             return Task.FromResult(Lie?.Invoke(id) ?? truth);
         }
     }

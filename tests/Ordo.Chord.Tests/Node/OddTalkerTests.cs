@@ -12,7 +12,9 @@ using Wire = Ordo.Chord.V1;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>Peers and registries that say nonsense, or nothing: the node lives, says what is wrong, and serves.</summary>
+/// <summary>
+/// Peers and registries that say nonsense, or nothing: the node lives, says what is wrong, and serves.
+/// </summary>
 public sealed class OddTalkerTests : IAsyncLifetime
 {
     private RunningRing _ring = null!;
@@ -29,7 +31,10 @@ public sealed class OddTalkerTests : IAsyncLifetime
         foreach (var header in new[] { "5/adler32", "", "160/sha1 " })
         {
             var failure = await TalkAsync(header, []);
-            Assert.Equal((StatusCode.FailedPrecondition, "this is another ring: it is 160/sha1/3"), (failure.StatusCode, failure.Detail));
+            Assert.Equal(
+                (StatusCode.FailedPrecondition, "this is another ring: it is 160/sha1/3"),
+                (failure.StatusCode, failure.Detail)
+            );
         }
 
         await ServesAsync();
@@ -41,12 +46,24 @@ public sealed class OddTalkerTests : IAsyncLifetime
         var stranger = new NodeRef(RingId.PowerOfTwo(7), "127.0.0.1:1");
         var self = (await _ring[0].StandAsync())[0].Self;
         var good = RingCodec.Encode(new Envelope(stranger, self, new Ping(1)));
-        Assert.Equal(StatusCode.InvalidArgument, (await TalkAsync("160/sha1/3", [good, new Wire.Envelope()])).StatusCode);
-        Assert.Equal(StatusCode.InvalidArgument, (await TalkAsync("160/sha1/3", [good, new Wire.Envelope(good) { To = ByteString.Empty }])).StatusCode);
-        Assert.Equal(StatusCode.InvalidArgument, (await TalkAsync("160/sha1/3", [RingCodec.Encode(new Envelope(self, self, new Ping(1)))])).StatusCode);
+        Assert.Equal(
+            StatusCode.InvalidArgument,
+            (await TalkAsync("160/sha1/3", [good, new Wire.Envelope()])).StatusCode
+        );
+        Assert.Equal(
+            StatusCode.InvalidArgument,
+            (await TalkAsync("160/sha1/3", [good, new Wire.Envelope(good) { To = ByteString.Empty }])).StatusCode
+        );
+        Assert.Equal(
+            StatusCode.InvalidArgument,
+            (await TalkAsync("160/sha1/3", [RingCodec.Encode(new Envelope(self, self, new Ping(1)))])).StatusCode
+        );
         var other = RingCodec.Encode(new Envelope(stranger with { Address = "127.0.0.1:2" }, self, new Ping(1)));
         var failure = await TalkAsync("160/sha1/3", [good, other]);
-        Assert.Equal("a stream is of one address, 127.0.0.1:1, and this message says that it comes from 127.0.0.1:2", failure.Detail);
+        Assert.Equal(
+            "a stream is of one address, 127.0.0.1:1, and this message says that it comes from 127.0.0.1:2",
+            failure.Detail
+        );
         await ServesAsync();
     }
 
@@ -58,7 +75,11 @@ public sealed class OddTalkerTests : IAsyncLifetime
         NodeRef[] names = [other, other with { Id = RingId.Zero }, new NodeRef(self.Id, other.Address)];
         foreach (var name in names)
         {
-            var envelopes = Enumerable.Range(0, 20).SelectMany(_ => AnyMessage.Kinds).Select(kind => RingCodec.Encode(new Envelope(name, self, any.Make(kind)))).ToArray();
+            var envelopes = Enumerable
+                .Range(0, 20)
+                .SelectMany(_ => AnyMessage.Kinds)
+                .Select(kind => RingCodec.Encode(new Envelope(name, self, any.Make(kind))))
+                .ToArray();
             Assert.Equal(StatusCode.OK, (await TalkAsync("160/sha1/3", envelopes)).StatusCode);
         }
 
@@ -73,11 +94,17 @@ public sealed class OddTalkerTests : IAsyncLifetime
         using var mute = new TcpListener(IPAddress.Loopback, FreePorts.Tcp());
         mute.Start();
         var self = (await _ring[0].StandAsync())[0].Self;
-        var floods = Enumerable.Range(0, 4).Select(i =>
-        {
-            var from = new NodeRef(RingId.PowerOfTwo(i), i == 0 ? $"{mute.LocalEndpoint}" : $"127.0.0.1:{i + 2}");
-            return TalkAsync("160/sha1/3", Enumerable.Repeat(RingCodec.Encode(new Envelope(from, self, new AskNeighbours(1))), 20_000));
-        }).ToArray();
+        var floods = Enumerable
+            .Range(0, 4)
+            .Select(i =>
+            {
+                var from = new NodeRef(RingId.PowerOfTwo(i), i == 0 ? $"{mute.LocalEndpoint}" : $"127.0.0.1:{i + 2}");
+                return TalkAsync(
+                    "160/sha1/3",
+                    Enumerable.Repeat(RingCodec.Encode(new Envelope(from, self, new AskNeighbours(1))), 20_000)
+                );
+            })
+            .ToArray();
         await ServesAsync();
         Assert.All(await Task.WhenAll(floods), status => Assert.Equal(StatusCode.OK, status.StatusCode));
         await ServesAsync();
@@ -115,10 +142,41 @@ public sealed class OddTalkerTests : IAsyncLifetime
         Func<int, pft_output>[] lies =
         [
             id => new pft_output { Predecessor = id, FingerTable = { nodes.Select(node => $"{node}") } },
-            id => new pft_output { Predecessor = 99, FingerTable = { nodes.Select(node => $"({node.Id}, {odd.Address})") } },
-            id => new pft_output { Predecessor = -1, FingerTable = { "", "()", "(1)", "(, )", "(8, x", "(8, 127.0.0.1)", "(99999999999, 127.0.0.1:1)", "(32, 127.0.0.1:1)", "(-1, 127.0.0.1:1)", "(3,127.0.0.1:1)" } },
-            id => new pft_output { Predecessor = 1, FingerTable = { Enumerable.Range(0, 32).Select(other => $"({other}, {nodes[other % nodes.Count].Address})") } },
-            id => new pft_output { Predecessor = 3, FingerTable = { Enumerable.Range(0, 32).Select(other => $"({other}, 127.0.0.1:{other + 1})") } },
+            id => new pft_output
+            {
+                Predecessor = 99,
+                FingerTable = { nodes.Select(node => $"({node.Id}, {odd.Address})") },
+            },
+            id => new pft_output
+            {
+                Predecessor = -1,
+                FingerTable =
+                {
+                    "",
+                    "()",
+                    "(1)",
+                    "(, )",
+                    "(8, x",
+                    "(8, 127.0.0.1)",
+                    "(99999999999, 127.0.0.1:1)",
+                    "(32, 127.0.0.1:1)",
+                    "(-1, 127.0.0.1:1)",
+                    "(3,127.0.0.1:1)",
+                },
+            },
+            id => new pft_output
+            {
+                Predecessor = 1,
+                FingerTable =
+                {
+                    Enumerable.Range(0, 32).Select(other => $"({other}, {nodes[other % nodes.Count].Address})"),
+                },
+            },
+            id => new pft_output
+            {
+                Predecessor = 3,
+                FingerTable = { Enumerable.Range(0, 32).Select(other => $"({other}, 127.0.0.1:{other + 1})") },
+            },
             id => new pft_output(),
             id => throw new RpcException(new Status(StatusCode.ResourceExhausted, "not today")),
         ];
@@ -130,7 +188,13 @@ public sealed class OddTalkerTests : IAsyncLifetime
         }
 
         odd.Lie = null;
-        await Eventually.TrueAsync(() => ring.Nodes.TrueForAll(node => node.Told.Length > 0 && node.Told[^1].EndsWith("answers again", StringComparison.Ordinal)), "Not every node says that the registry is back.");
+        await Eventually.TrueAsync(
+            () =>
+                ring.Nodes.TrueForAll(node =>
+                    node.Told.Length > 0 && node.Told[^1].EndsWith("answers again", StringComparison.Ordinal)
+                ),
+            "Not every node says that the registry is back."
+        );
         await Eventually.TrueAsync(() => FindsAsync(ring, keys), () => "Keys are gone.");
     }
 

@@ -8,14 +8,23 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.Node;
 
-/// <summary>Our nodes on one ring with nodes, registries and clients that others wrote against the spec, in Python.</summary>
+/// <summary>
+/// Our nodes on one ring with nodes, registries and clients that others wrote against the spec, in Python.
+/// </summary>
 [Tier(TestTier.Integration)]
 public sealed class ReferenceNodeTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly RingSpace Space = new(5, KeyHash.Adler32);
 
-    /// <summary>A key for each place: letters only, since nodes of the reference take anything else for a place.</summary>
-    private static readonly string[] Keys = [.. Enumerable.Range(0, 32).Select(place => Words().First(word => Space.PlaceOf(word) == Space.FromNumber(place)))];
+    /// <summary>
+    /// A key for each place: letters only, since nodes of the reference take anything else for a place.
+    /// </summary>
+    private static readonly string[] Keys =
+    [
+        .. Enumerable
+            .Range(0, 32)
+            .Select(place => Words().First(word => Space.PlaceOf(word) == Space.FromNumber(place))),
+    ];
 
     private readonly TemporaryFolder _directory = new();
 
@@ -41,7 +50,14 @@ public sealed class ReferenceNodeTests(ITestOutputHelper output) : IDisposable
         var ours2 = await ring.AddAsync(new Random(1));
         await using var python16 = PythonPeer.Start("reference", registry.Address, fourth);
         await python16.NextAsync("id", 16);
-        await FindsAsync(registry, "Another node of the reference came", ring[0].Address, second, ours2.Address, fourth);
+        await FindsAsync(
+            registry,
+            "Another node of the reference came",
+            ring[0].Address,
+            second,
+            ours2.Address,
+            fourth
+        );
         var ours31 = await ring.AddAsync(new Random(1));
         var ours25 = await ring.AddAsync(new Random(1));
         HostAndPort[] all = [ring[0].Address, second, ours2.Address, fourth, ours31.Address, ours25.Address];
@@ -55,12 +71,24 @@ public sealed class ReferenceNodeTests(ITestOutputHelper output) : IDisposable
         python16.End();
         await python16.NextAsync("left", 16);
         await python16.NextAsync("saved", 14);
-        await FindsAsync(registry, "One of the reference left, with ours behind it", ring[0].Address, second, ours2.Address, ours31.Address);
+        await FindsAsync(
+            registry,
+            "One of the reference left, with ours behind it",
+            ring[0].Address,
+            second,
+            ours2.Address,
+            ours31.Address
+        );
 
         // What only a node of the reference had is gone with it, and nothing else.
         await python26.KillAsync();
         await registry.WaitAsync(table => table.Nodes.Count == 3);
-        await FindsAsync(registry, "One of the reference was killed", Keys.Where(key => Space.ToClassic(Space.PlaceOf(key)) is not (25 or 26)), [.. ring.Nodes.Select(node => node.Address)]);
+        await FindsAsync(
+            registry,
+            "One of the reference was killed",
+            Keys.Where(key => Space.ToClassic(Space.PlaceOf(key)) is not (25 or 26)),
+            [.. ring.Nodes.Select(node => node.Address)]
+        );
         Assert.All(ring.Nodes, node => Assert.Empty(node.Complaints));
     }
 
@@ -105,14 +133,24 @@ public sealed class ReferenceNodeTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(["24", "False", "24", "24", "False", "True", "False"], Texts(seen, "actions"));
     }
 
-    private static IEnumerable<string> Words() => Enumerable.Range(0, 26 * 26 * 26).Select(i => $"{(char)('a' + (i / 676))}{(char)('a' + (i / 26 % 26))}{(char)('a' + (i % 26))}");
+    private static IEnumerable<string> Words() =>
+        Enumerable
+            .Range(0, 26 * 26 * 26)
+            .Select(i => $"{(char)('a' + (i / 676))}{(char)('a' + (i / 26 % 26))}{(char)('a' + (i % 26))}");
 
-    private static IEnumerable<string?> Texts(JsonElement seen, string name) => seen.GetProperty(name).EnumerateArray().Select(text => text.GetString());
+    private static IEnumerable<string?> Texts(JsonElement seen, string name) =>
+        seen.GetProperty(name).EnumerateArray().Select(text => text.GetString());
 
-    private Task FindsAsync(RegistryUnderTest registry, string when, params HostAndPort[] nodes) => FindsAsync(registry, when, Keys, nodes);
+    private Task FindsAsync(RegistryUnderTest registry, string when, params HostAndPort[] nodes) =>
+        FindsAsync(registry, when, Keys, nodes);
 
     /// <summary>Waits until each of these nodes finds each key on the node behind its place.</summary>
-    private async Task FindsAsync(RegistryUnderTest registry, string when, IEnumerable<string> keys, params HostAndPort[] nodes)
+    private async Task FindsAsync(
+        RegistryUnderTest registry,
+        string when,
+        IEnumerable<string> keys,
+        params HostAndPort[] nodes
+    )
     {
         var peers = nodes.Select(node => new ClassicPeer(node, RegistryUnderTest.Limit)).ToList();
         var wrong = "";
@@ -126,7 +164,8 @@ public sealed class ReferenceNodeTests(ITestOutputHelper output) : IDisposable
                     {
                         wrong = $"{key} at {Space.ToClassic(Space.PlaceOf(key))} through {peer.Address}: no answer";
                         var found = await peer.FindAsync(key, Token);
-                        wrong = $"{key} at {Space.ToClassic(Space.PlaceOf(key))} through {peer.Address}: {found}, and not {owner}";
+                        wrong =
+                            $"{key} at {Space.ToClassic(Space.PlaceOf(key))} through {peer.Address}: {found}, and not {owner}";
                         if (!found.State || found.Id != owner.Id || found.Addr != owner.Address)
                         {
                             return false;
@@ -136,7 +175,8 @@ public sealed class ReferenceNodeTests(ITestOutputHelper output) : IDisposable
 
                 return true;
             },
-            () => $"{when}: {wrong}");
+            () => $"{when}: {wrong}"
+        );
         output.WriteLine($"{when}: found after {took}");
         peers.ForEach(peer => peer.Dispose());
     }

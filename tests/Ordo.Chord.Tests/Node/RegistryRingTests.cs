@@ -30,15 +30,28 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
                 "assigned node_id=31, successor_id=2, predecessor_id=26",
                 "assigned node_id=25, successor_id=26, predecessor_id=24",
             ],
-            registry.Lines);
+            registry.Lines
+        );
         var (first, last) = (ring[0], ring[5]);
-        await Eventually.TrueAsync(() => first.Lines.Length > 0 && last.Lines.Length > 0, "A node does not say where it stands.");
+        await Eventually.TrueAsync(
+            () => first.Lines.Length > 0 && last.Lines.Length > 0,
+            "A node does not say where it stands."
+        );
         Assert.Equal("predecessor = 24, my id = 24, successor = 24", first.Lines[0]);
         Assert.Equal("predecessor = 24, my id = 25, successor = 26", last.Lines[0]);
 
         var table = await first.Classic.GetFingerTableAsync(Token);
         Assert.Equal(24, table.Id);
-        Assert.Equal([$"(25, {last.Address})", $"(26, {ring[1].Address})", $"(31, {ring[4].Address})", $"(2, {ring[2].Address})", $"(16, {ring[3].Address})"], table.FingerTable);
+        Assert.Equal(
+            [
+                $"(25, {last.Address})",
+                $"(26, {ring[1].Address})",
+                $"(31, {ring[4].Address})",
+                $"(2, {ring[2].Address})",
+                $"(16, {ring[3].Address})",
+            ],
+            table.FingerTable
+        );
         Assert.Equal("Node", await first.Classic.ConnectionTypeAsync(Token));
 
         foreach (var node in ring.Nodes)
@@ -46,8 +59,14 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
             await SaveKazanAsync(node, $"{first.Address}");
         }
 
-        await Eventually.TrueAsync(() => first.Lines.Count(line => line == "Save id Kazan") == 12, "The owner does not say what it is to save, once for each request.");
-        await Eventually.TrueAsync(() => ring[2].Lines.Count(line => line == "Save id Kazan") == 2, "A node that is asked does not say what it is to save, once for each request.");
+        await Eventually.TrueAsync(
+            () => first.Lines.Count(line => line == "Save id Kazan") == 12,
+            "The owner does not say what it is to save, once for each request."
+        );
+        await Eventually.TrueAsync(
+            () => ring[2].Lines.Count(line => line == "Save id Kazan") == 2,
+            "A node that is asked does not say what it is to save, once for each request."
+        );
     }
 
     [Fact]
@@ -55,12 +74,30 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
     {
         await using var registry = await RegistryUnderTest.StartAsync(_directory["data"]);
         await using var ring = await RunningRing.RegisteredAsync(registry.Address, 2);
-        var failure = await Assert.ThrowsAsync<RpcException>(() => ring[0].Classic.RegisterAsync(FreeAddress.Take(), Token));
-        Assert.Equal((StatusCode.Unimplemented, "This is a node: register is for the registry."), (failure.StatusCode, failure.Status.Detail));
-        var nothing = await ring[0].Classic.DeligateIdsAsync(new deligate_input { Ids = { -1, 1_000, int.MaxValue, int.MinValue } }, Token);
+        var failure = await Assert.ThrowsAsync<RpcException>(() =>
+            ring[0].Classic.RegisterAsync(FreeAddress.Take(), Token)
+        );
+        Assert.Equal(
+            (StatusCode.Unimplemented, "This is a node: register is for the registry."),
+            (failure.StatusCode, failure.Status.Detail)
+        );
+        var nothing = await ring[0]
+            .Classic.DeligateIdsAsync(new deligate_input { Ids = { -1, 1_000, int.MaxValue, int.MinValue } }, Token);
         Assert.Empty(nothing.Key);
-        Assert.Equal("The node 7 is not in the chord.", (await Assert.ThrowsAsync<RpcException>(() => registry.Peer.PopulateFingerTableAsync(7, Token))).Status.Detail);
-        Assert.Equal(StatusCode.NotFound, (await Assert.ThrowsAsync<RpcException>(() => ring[0].Client.DescribeAsync(Chord.Machine.RingId.PowerOfTwo(3), Token))).StatusCode);
+        Assert.Equal(
+            "The node 7 is not in the chord.",
+            (await Assert.ThrowsAsync<RpcException>(() => registry.Peer.PopulateFingerTableAsync(7, Token)))
+                .Status
+                .Detail
+        );
+        Assert.Equal(
+            StatusCode.NotFound,
+            (
+                await Assert.ThrowsAsync<RpcException>(() =>
+                    ring[0].Client.DescribeAsync(Chord.Machine.RingId.PowerOfTwo(3), Token)
+                )
+            ).StatusCode
+        );
     }
 
     [Fact]
@@ -74,13 +111,22 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
         await Eventually.TrueAsync(() => ring.FindsAllAsync(keys), () => "Not all keys are where they belong.");
 
         await ring.AddAsync(random);
-        await Eventually.TrueAsync(() => ring.FindsAllAsync(keys), () => "A node came, and not all keys are where they belong.");
+        await Eventually.TrueAsync(
+            () => ring.FindsAllAsync(keys),
+            () => "A node came, and not all keys are where they belong."
+        );
         await ring.LeaveAsync(ring[1]);
-        await Eventually.TrueAsync(() => ring.FindsAllAsync(keys), () => "A node left, and not all keys are where they belong.");
+        await Eventually.TrueAsync(
+            () => ring.FindsAllAsync(keys),
+            () => "A node left, and not all keys are where they belong."
+        );
         var crashed = ring[0];
         ring.Nodes.Remove(crashed);
         await crashed.DisposeAsync();
-        var healed = await Eventually.TrueAsync(() => ring.FindsAllAsync(keys), () => "A node vanished, and not all keys are where they belong.");
+        var healed = await Eventually.TrueAsync(
+            () => ring.FindsAllAsync(keys),
+            () => "A node vanished, and not all keys are where they belong."
+        );
         output.WriteLine($"healed within {healed}");
         await registry.WaitAsync(table => table.Nodes.Count == 3);
     }
@@ -91,7 +137,10 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
         await using var registry = await RegistryUnderTest.StartAsync(_directory["data"], bits: 1);
         await using var ring = await RunningRing.RegisteredAsync(registry.Address, 2);
         var failure = await Assert.ThrowsAsync<RpcException>(() => ring.AddAsync(new Random(1)));
-        Assert.Equal((StatusCode.FailedPrecondition, "The chord is currently full"), (failure.StatusCode, failure.Status.Detail));
+        Assert.Equal(
+            (StatusCode.FailedPrecondition, "The chord is currently full"),
+            (failure.StatusCode, failure.Status.Detail)
+        );
         Assert.True((await ring[0].Client.PutAsync("Kazan", "t", onlyIfAbsent: true, Token)).Saved);
     }
 
@@ -104,17 +153,27 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
         await registry.DisposeAsync();
         var (gone, back) = ($"the registry at {address} does not answer (", $"the registry at {address} answers again");
         await Eventually.TrueAsync(
-            () => ring.Nodes.TrueForAll(node => node.Told is [.., var last] && last.StartsWith(gone, StringComparison.Ordinal)), "Not every node says that the registry is gone.");
+            () =>
+                ring.Nodes.TrueForAll(node =>
+                    node.Told is [.., var last] && last.StartsWith(gone, StringComparison.Ordinal)
+                ),
+            "Not every node says that the registry is gone."
+        );
         string[] keys = ["Kazan", "some key", "alpha", "key1", "a", ""];
         await ring.SaveAsync(keys, new Random(1));
         await Eventually.TrueAsync(() => ring.FindsAllAsync(keys), () => "The registry is gone, and so are keys.");
 
         await using var again = await StartAsync(address, "data");
-        await Eventually.TrueAsync(() => ring.Nodes.TrueForAll(node => node.Told[^1] == back), "Not every node says that the registry is back.");
+        await Eventually.TrueAsync(
+            () => ring.Nodes.TrueForAll(node => node.Told[^1] == back),
+            "Not every node says that the registry is back."
+        );
         await Eventually.TrueAsync(() => ring.FindsAllAsync(keys), () => "The registry is back, and keys are gone.");
 
         // Each time once: on a busy machine it may be late to answer before it is gone, and that is told too.
-        Assert.All(ring.Nodes.SelectMany(node => node.Told.Index()), line => Assert.StartsWith(line.Index % 2 == 0 ? gone : back, line.Item, StringComparison.Ordinal));
+        Assert.All(ring.Nodes.SelectMany(node => node.Told.Index()), line =>
+            Assert.StartsWith(line.Index % 2 == 0 ? gone : back, line.Item, StringComparison.Ordinal)
+        );
         Assert.Equal(3, again.Keeper.Table.Nodes.Count);
     }
 
@@ -158,16 +217,26 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
         var again = await node.Classic.SaveAsync("Kazan", "another", Token);
         Assert.Equal((false, "24"), (again.State, again.Message));
         var found = await node.Classic.FindAsync("Kazan", Token);
-        Assert.Equal((true, 24, owner, "True, Kazan is saved in node 24"), (found.State, found.Id, found.Addr, found.Message));
+        Assert.Equal(
+            (true, 24, owner, "True, Kazan is saved in node 24"),
+            (found.State, found.Id, found.Addr, found.Message)
+        );
         Assert.Equal("This is text for Kazan", (await node.Client.GetAsync("Kazan", Token)).Text);
         var removed = await node.Classic.RemoveAsync("Kazan", Token);
         Assert.Equal((true, "24"), (removed.State, removed.Message));
         var absent = await node.Classic.RemoveAsync("Kazan", Token);
         Assert.Equal((false, "the key you are trying to remove doesn't exists"), (absent.State, absent.Message));
         var lost = await node.Classic.FindAsync("Kazan", Token);
-        Assert.Equal((false, 24, owner, "False, Kazan does not exist in node 24"), (lost.State, lost.Id, lost.Addr, lost.Message));
+        Assert.Equal(
+            (false, 24, owner, "False, Kazan does not exist in node 24"),
+            (lost.State, lost.Id, lost.Addr, lost.Message)
+        );
     }
 
     private Task<RegistryServer> StartAsync(HostAndPort address, string data) =>
-        RegistryServer.StartAsync(new RegistryOptions(address, 5, _directory[data]) { Detector = RegistryUnderTest.Patient }, _ => { }, _ => { });
+        RegistryServer.StartAsync(
+            new RegistryOptions(address, 5, _directory[data]) { Detector = RegistryUnderTest.Patient },
+            _ => { },
+            _ => { }
+        );
 }

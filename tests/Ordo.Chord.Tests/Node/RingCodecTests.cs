@@ -9,7 +9,10 @@ namespace Ordo.Chord.Tests.Node;
 /// <summary>Messages as bytes and back, and bytes that are none.</summary>
 public sealed class RingCodecTests(ITestOutputHelper output)
 {
-    /// <summary>What encoding and decoding one operation on its third node may allocate: its own objects and those of protobuf, and the bytes of six ids.</summary>
+    /// <summary>
+    /// What encoding and decoding one operation on its third node may allocate: its own objects and those of protobuf,
+    /// and the bytes of six ids.
+    /// </summary>
     private const long MaxBytesPerOperation = 2_000;
 
     [Fact]
@@ -46,7 +49,9 @@ public sealed class RingCodecTests(ITestOutputHelper output)
             var refused = 0;
             for (var i = 0; i < 5_000; i++)
             {
-                var bytes = RingCodec.Encode(any.Put(any.Make(random.GetItems([.. AnyMessage.Kinds], 1)[0]))).ToByteArray();
+                var bytes = RingCodec
+                    .Encode(any.Put(any.Make(random.GetItems([.. AnyMessage.Kinds], 1)[0])))
+                    .ToByteArray();
                 refused += Read(Damage(bytes[..Math.Min(bytes.Length, 4_096)], random)) is null ? 1 : 0;
             }
 
@@ -66,16 +71,58 @@ public sealed class RingCodecTests(ITestOutputHelper output)
             new() { AskStep = new Wire.AskStep { Target = ByteString.CopyFrom(new byte[19]) } },
             new() { AskStep = new Wire.AskStep { Target = ByteString.CopyFrom(new byte[21]) } },
             new() { Notified = new Wire.Notified { Predecessor = new Wire.NodeRef { Id = id } } },
-            new() { Notified = new Wire.Notified { Predecessor = new Wire.NodeRef { Id = id, Address = new string('x', 300) } } },
-            new() { Neighbours = new Wire.Neighbours { RangeStart = id, Successors = { node, new Wire.NodeRef() } } },
+            new()
+            {
+                Notified = new Wire.Notified
+                {
+                    Predecessor = new Wire.NodeRef { Id = id, Address = new string('x', 300) },
+                },
+            },
+            new()
+            {
+                Neighbours = new Wire.Neighbours { RangeStart = id, Successors = { node, new Wire.NodeRef() } },
+            },
             new() { Fetch = new Wire.Fetch { Names = { new Wire.EntryName() } } },
-            new() { Fetch = new Wire.Fetch { Names = { Enumerable.Repeat(new Wire.EntryName { Place = id }, 100_000) } } },
+            new()
+            {
+                Fetch = new Wire.Fetch { Names = { Enumerable.Repeat(new Wire.EntryName { Place = id }, 100_000) } },
+            },
             new() { Hold = new Wire.Hold { Entries = { new Wire.Entry() } } },
-            new() { Compare = new Wire.Compare { From = id, To = id, Parts = { Enumerable.Repeat(new Wire.Digest(), 100_000) } } },
-            new() { Operation = new Wire.Operation { Origin = node, Place = id } },
-            new() { Operation = new Wire.Operation { Origin = node, Place = id, Kind = (Wire.OperationKind)(-7) } },
-            new() { Operation = new Wire.Operation { Origin = node, Place = id, Kind = (Wire.OperationKind)99 } },
-            new() { Operation = new Wire.Operation { Place = id, Kind = Wire.OperationKind.Find } },
+            new()
+            {
+                Compare = new Wire.Compare
+                {
+                    From = id,
+                    To = id,
+                    Parts = { Enumerable.Repeat(new Wire.Digest(), 100_000) },
+                },
+            },
+            new()
+            {
+                Operation = new Wire.Operation { Origin = node, Place = id },
+            },
+            new()
+            {
+                Operation = new Wire.Operation
+                {
+                    Origin = node,
+                    Place = id,
+                    Kind = (Wire.OperationKind)(-7),
+                },
+            },
+            new()
+            {
+                Operation = new Wire.Operation
+                {
+                    Origin = node,
+                    Place = id,
+                    Kind = (Wire.OperationKind)99,
+                },
+            },
+            new()
+            {
+                Operation = new Wire.Operation { Place = id, Kind = Wire.OperationKind.Find },
+            },
             new() { Outcome = new Wire.Outcome { Kind = (Wire.OutcomeKind)(-1) } },
             new() { Outcome = new Wire.Outcome { Kind = Wire.OutcomeKind.Done } },
         ];
@@ -88,7 +135,20 @@ public sealed class RingCodecTests(ITestOutputHelper output)
         var random = new Random(1);
         var any = new AnyMessage(random);
         NodeRef[] path = [any.Put(new LookBehind()).From, any.Put(new LookBehind()).From];
-        var sent = any.Put(new Operation(path[0], 7, OperationKind.Find, "a key of this length", path[1].Id, null, 1, path, IsAtOwner: false, IsRepeat: false));
+        var sent = any.Put(
+            new Operation(
+                path[0],
+                7,
+                OperationKind.Find,
+                "a key of this length",
+                path[1].Id,
+                null,
+                1,
+                path,
+                IsAtOwner: false,
+                IsRepeat: false
+            )
+        );
         long allocated = 0;
         for (var round = 0; round < 2; round++)
         {
@@ -110,7 +170,9 @@ public sealed class RingCodecTests(ITestOutputHelper output)
         try
         {
             var envelope = Wire.Envelope.Parser.ParseFrom(bytes);
-            return RingCodec.ToNode(envelope.From) is null || !RingCodec.TryRead(envelope.To, out _) ? null : RingCodec.Decode(envelope);
+            return RingCodec.ToNode(envelope.From) is null || !RingCodec.TryRead(envelope.To, out _)
+                ? null
+                : RingCodec.Decode(envelope);
         }
         catch (InvalidProtocolBufferException)
         {

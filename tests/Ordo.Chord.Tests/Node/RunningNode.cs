@@ -48,49 +48,81 @@ internal sealed class RunningNode : IAsyncDisposable
     /// <summary>The lines on standard error.</summary>
     public string[] Told => [.. _told];
 
-    /// <summary>What it wrote on standard error, but for what a busy machine brings about: that it was late onto the ring, or that the registry was late to answer.</summary>
+    /// <summary>
+    /// What it wrote on standard error, but for what a busy machine brings about: that it was late onto the ring, or
+    /// that the registry was late to answer.
+    /// </summary>
     public string[] Complaints =>
-    [
-        .. Told.Where(line => !line.StartsWith("not on the ring yet: ", StringComparison.Ordinal)
-            && !line.Contains(" does not answer (", StringComparison.Ordinal) && !line.EndsWith(" answers again", StringComparison.Ordinal)),
-    ];
+        [
+            .. Told.Where(line =>
+                !line.StartsWith("not on the ring yet: ", StringComparison.Ordinal)
+                && !line.Contains(" does not answer (", StringComparison.Ordinal)
+                && !line.EndsWith(" answers again", StringComparison.Ordinal)
+            ),
+        ];
 
     /// <summary>Its id as a classic table has it.</summary>
     public async Task<int> IdAsync() => (await Classic.GetFingerTableAsync(TestContext.Current.CancellationToken)).Id;
 
     /// <summary>Starts one on a free port.</summary>
-    public static Task<RunningNode> StartAsync(Func<HostAndPort, NodeServerOptions> options) => TestSetup.RetryAsync(async () =>
-    {
-        var node = new RunningNode(FreeAddress.Take());
-        try
+    public static Task<RunningNode> StartAsync(Func<HostAndPort, NodeServerOptions> options) =>
+        TestSetup.RetryAsync(async () =>
         {
-            node.Server = await NodeServer.StartAsync(options(node.Address), new Locked(node._output), node._told.Enqueue, TestContext.Current.CancellationToken);
-            return node;
-        }
-        catch (PortException failure)
-        {
-            node.DisposeClients();
-            throw new TestSetupException(failure.Message, failure);
-        }
-        catch
-        {
-            node.DisposeClients();
-            throw;
-        }
-    });
+            var node = new RunningNode(FreeAddress.Take());
+            try
+            {
+                node.Server = await NodeServer.StartAsync(
+                    options(node.Address),
+                    new Locked(node._output),
+                    node._told.Enqueue,
+                    TestContext.Current.CancellationToken
+                );
+                return node;
+            }
+            catch (PortException failure)
+            {
+                node.DisposeClients();
+                throw new TestSetupException(failure.Message, failure);
+            }
+            catch
+            {
+                node.DisposeClients();
+                throw;
+            }
+        });
 
     /// <summary>All its places with those before and behind them, as it sees them.</summary>
     public Task<(NodeRef Self, NodeRef? Before, NodeRef Behind)[]> StandAsync() =>
-        Server.Host.CallAsync((nodes, _) => nodes.Select(node => (node.Self, node.Table.Predecessor, node.Table.Successor)).ToArray(), TestContext.Current.CancellationToken);
+        Server.Host.CallAsync(
+            (nodes, _) => nodes.Select(node => (node.Self, node.Table.Predecessor, node.Table.Successor)).ToArray(),
+            TestContext.Current.CancellationToken
+        );
 
     /// <summary>The keys of its own ranges that have a text.</summary>
-    public Task<string[]> OwnedAsync() => Server.Host.CallAsync(
-        (nodes, _) => nodes.SelectMany(node => node.Store.All().Where(entry => !entry.IsRemoved && node.Range.Owns(entry.Name.Place)).Select(entry => entry.Name.Key!)).ToArray(),
-        TestContext.Current.CancellationToken);
+    public Task<string[]> OwnedAsync() =>
+        Server.Host.CallAsync(
+            (nodes, _) =>
+                nodes
+                    .SelectMany(node =>
+                        node.Store.All()
+                            .Where(entry => !entry.IsRemoved && node.Range.Owns(entry.Name.Place))
+                            .Select(entry => entry.Name.Key!)
+                    )
+                    .ToArray(),
+            TestContext.Current.CancellationToken
+        );
 
     /// <summary>All keys that it has a text of.</summary>
-    public Task<string[]> HeldAsync() => Server.Host.CallAsync(
-        (nodes, _) => nodes.SelectMany(node => node.Store.All().Where(entry => !entry.IsRemoved).Select(entry => entry.Name.Key!)).ToArray(), TestContext.Current.CancellationToken);
+    public Task<string[]> HeldAsync() =>
+        Server.Host.CallAsync(
+            (nodes, _) =>
+                nodes
+                    .SelectMany(node =>
+                        node.Store.All().Where(entry => !entry.IsRemoved).Select(entry => entry.Name.Key!)
+                    )
+                    .ToArray(),
+            TestContext.Current.CancellationToken
+        );
 
     /// <summary>Leaves in order.</summary>
     public async Task LeaveAsync()

@@ -19,14 +19,24 @@ internal sealed class RunningRing : IAsyncDisposable
     /// <summary>A ring without a registry; each node joins through any of those before it.</summary>
     public static Task<RunningRing> JoinedAsync(int nodes, Random random, int replicas = 3, int virtualNodes = 1)
     {
-        var ring = new RunningRing((address, join) => new NodeServerOptions(address) { Join = join, Replicas = replicas, VirtualNodes = virtualNodes });
+        var ring = new RunningRing(
+            (address, join) =>
+                new NodeServerOptions(address)
+                {
+                    Join = join,
+                    Replicas = replicas,
+                    VirtualNodes = virtualNodes,
+                }
+        );
         return ring.GrowAsync(nodes, random);
     }
 
     /// <summary>A registry's ring.</summary>
     public static Task<RunningRing> RegisteredAsync(HostAndPort registry, int nodes, int replicas = 3)
     {
-        var ring = new RunningRing((address, _) => new NodeServerOptions(address) { Registry = registry, Replicas = replicas });
+        var ring = new RunningRing(
+            (address, _) => new NodeServerOptions(address) { Registry = registry, Replicas = replicas }
+        );
         return ring.GrowAsync(nodes, new Random(1));
     }
 
@@ -40,20 +50,28 @@ internal sealed class RunningRing : IAsyncDisposable
     }
 
     /// <summary>Waits until each node knows who stands before and behind it.</summary>
-    public Task WholeAsync() => Eventually.TrueAsync(
-        async () =>
-        {
-            var stand = (await Task.WhenAll(Nodes.Select(node => node.StandAsync()))).SelectMany(node => node).OrderBy(node => node.Self.Id).ToArray();
-            var whole = true;
-            for (var i = 0; i < stand.Length; i++)
+    public Task WholeAsync() =>
+        Eventually.TrueAsync(
+            async () =>
             {
-                var (before, behind) = (stand[(i + stand.Length - 1) % stand.Length].Self, stand[(i + 1) % stand.Length].Self);
-                whole &= (stand[i].Before ?? stand[i].Self) == before && stand[i].Behind == behind;
-            }
+                var stand = (await Task.WhenAll(Nodes.Select(node => node.StandAsync())))
+                    .SelectMany(node => node)
+                    .OrderBy(node => node.Self.Id)
+                    .ToArray();
+                var whole = true;
+                for (var i = 0; i < stand.Length; i++)
+                {
+                    var (before, behind) = (
+                        stand[(i + stand.Length - 1) % stand.Length].Self,
+                        stand[(i + 1) % stand.Length].Self
+                    );
+                    whole &= (stand[i].Before ?? stand[i].Self) == before && stand[i].Behind == behind;
+                }
 
-            return whole;
-        },
-        () => "The ring does not become whole.");
+                return whole;
+            },
+            () => "The ring does not become whole."
+        );
 
     /// <summary>Takes a node out of the list and has it leave in order.</summary>
     public async Task LeaveAsync(RunningNode node)
@@ -65,7 +83,11 @@ internal sealed class RunningRing : IAsyncDisposable
     /// <summary>The node to which a key belongs, by the places of those that are there.</summary>
     public async Task<NodeRef> OwnerOfAsync(string key)
     {
-        var stand = (await Task.WhenAll(Nodes.Select(node => node.StandAsync()))).SelectMany(node => node).Select(node => node.Self).OrderBy(node => node.Id).ToArray();
+        var stand = (await Task.WhenAll(Nodes.Select(node => node.StandAsync())))
+            .SelectMany(node => node)
+            .Select(node => node.Self)
+            .OrderBy(node => node.Id)
+            .ToArray();
         var place = Nodes[0].Server.Host.Options.Space.PlaceOf(key);
         return stand.FirstOrDefault(node => node.Id >= place) ?? stand[0];
     }
@@ -75,7 +97,8 @@ internal sealed class RunningRing : IAsyncDisposable
     {
         foreach (var key in keys)
         {
-            var saved = await Nodes[random.Next(Nodes.Count)].Client.PutAsync(key, $"text of {key}", onlyIfAbsent: true, TestContext.Current.CancellationToken);
+            var saved = await Nodes[random.Next(Nodes.Count)]
+                .Client.PutAsync(key, $"text of {key}", onlyIfAbsent: true, TestContext.Current.CancellationToken);
             Assert.True(saved.Saved);
         }
     }

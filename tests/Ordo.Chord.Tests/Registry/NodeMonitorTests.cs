@@ -41,7 +41,10 @@ public sealed class NodeMonitorTests : IDisposable
     {
         await using var registry = await StartAsync(Quick with { AnswerTimeout = TimeSpan.FromSeconds(0.3) });
         await using var node = await NodeAsync(registry);
-        await Eventually.TrueAsync(() => node.Answered.IsCompleted || registry.Table.Nodes.Count == 0, "The node is not asked."); // A busy machine makes it silent already.
+        await Eventually.TrueAsync(
+            () => node.Answered.IsCompleted || registry.Table.Nodes.Count == 0,
+            "The node is not asked."
+        ); // A busy machine makes it silent already.
         var silence = new TaskCompletionSource();
         node.Silence = silence.Task;
         await registry.WaitAsync(table => table.Nodes.Count == 0);
@@ -87,5 +90,6 @@ public sealed class NodeMonitorTests : IDisposable
         return node;
     }
 
-    private Task<RegistryUnderTest> StartAsync(FailureDetectorOptions? detector = null) => RegistryUnderTest.StartAsync(_directory["data"], detector: detector ?? Quick);
+    private Task<RegistryUnderTest> StartAsync(FailureDetectorOptions? detector = null) =>
+        RegistryUnderTest.StartAsync(_directory["data"], detector: detector ?? Quick);
 }

@@ -29,8 +29,14 @@ public sealed class RegistryKeeperTests
             disk.Crash(random);
             var found = new TableFile(disk).Load();
             Assert.True(found is not null, $"seed {seed}, run {run}");
-            Assert.True(found.Version >= acknowledged.Version && found.Version <= acknowledged.Version + 1, $"seed {seed}, run {run}");
-            Assert.True(found.Version > acknowledged.Version || found.Nodes.SequenceEqual(acknowledged.Nodes), $"seed {seed}, run {run}");
+            Assert.True(
+                found.Version >= acknowledged.Version && found.Version <= acknowledged.Version + 1,
+                $"seed {seed}, run {run}"
+            );
+            Assert.True(
+                found.Version > acknowledged.Version || found.Nodes.SequenceEqual(acknowledged.Nodes),
+                $"seed {seed}, run {run}"
+            );
         }
     }
 
@@ -63,7 +69,8 @@ public sealed class RegistryKeeperTests
         Assert.False(keeper.Remove(first));
     }
 
-    private static RegistryKeeper Keeper(MemoryDisk disk, int bits = 5) => new(RegistryTable.Empty(bits), new TableFile(disk), _ => { });
+    private static RegistryKeeper Keeper(MemoryDisk disk, int bits = 5) =>
+        new(RegistryTable.Empty(bits), new TableFile(disk), _ => { });
 
     /// <summary>Comes and goes until the disk fails.</summary>
     private static RegistryTable Change(RegistryKeeper keeper, int run)

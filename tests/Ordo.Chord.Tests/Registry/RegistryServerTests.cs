@@ -33,13 +33,32 @@ public sealed class RegistryServerTests : IDisposable
                 "assigned node_id=31, successor_id=2, predecessor_id=26",
                 "assigned node_id=25, successor_id=26, predecessor_id=24",
             ],
-            registry.Lines);
+            registry.Lines
+        );
         var info = await registry.Peer.GetChordInfoAsync(Cancellation);
         Assert.Equal(
-            ["(24, 127.0.0.1:5001)", "(26, 127.0.0.1:5002)", "(2, 127.0.0.1:5003)", "(16, 127.0.0.1:5004)", "(31, 127.0.0.1:5005)", "(25, 127.0.0.1:5006)"], info.Info);
+            [
+                "(24, 127.0.0.1:5001)",
+                "(26, 127.0.0.1:5002)",
+                "(2, 127.0.0.1:5003)",
+                "(16, 127.0.0.1:5004)",
+                "(31, 127.0.0.1:5005)",
+                "(25, 127.0.0.1:5006)",
+            ],
+            info.Info
+        );
         var fingers = await registry.Peer.PopulateFingerTableAsync(24, Cancellation);
         Assert.Equal(16, fingers.Predecessor);
-        Assert.Equal(["(25, 127.0.0.1:5006)", "(26, 127.0.0.1:5002)", "(31, 127.0.0.1:5005)", "(2, 127.0.0.1:5003)", "(16, 127.0.0.1:5004)"], fingers.FingerTable);
+        Assert.Equal(
+            [
+                "(25, 127.0.0.1:5006)",
+                "(26, 127.0.0.1:5002)",
+                "(31, 127.0.0.1:5005)",
+                "(2, 127.0.0.1:5003)",
+                "(16, 127.0.0.1:5004)",
+            ],
+            fingers.FingerTable
+        );
         Assert.Equal("Registry", await registry.Peer.ConnectionTypeAsync(Cancellation));
     }
 
@@ -75,8 +94,13 @@ public sealed class RegistryServerTests : IDisposable
     {
         await using var registry = await StartAsync();
         await registry.RegisterAsync(0);
-        var failure = await Assert.ThrowsAsync<RpcException>(() => registry.Peer.PopulateFingerTableAsync(id, Cancellation));
-        Assert.Equal((StatusCode.NotFound, $"The node {id} is not in the chord."), (failure.StatusCode, failure.Status.Detail));
+        var failure = await Assert.ThrowsAsync<RpcException>(() =>
+            registry.Peer.PopulateFingerTableAsync(id, Cancellation)
+        );
+        Assert.Equal(
+            (StatusCode.NotFound, $"The node {id} is not in the chord."),
+            (failure.StatusCode, failure.Status.Detail)
+        );
         Assert.False((await registry.Peer.DeregisterAsync(id, Cancellation)).State);
     }
 
@@ -90,7 +114,9 @@ public sealed class RegistryServerTests : IDisposable
     public async Task An_address_that_is_none_is_refused(string host, int port, string detail)
     {
         await using var registry = await StartAsync();
-        var failure = await Assert.ThrowsAsync<RpcException>(() => registry.Peer.RegisterAsync(new HostAndPort(host, port), Cancellation));
+        var failure = await Assert.ThrowsAsync<RpcException>(() =>
+            registry.Peer.RegisterAsync(new HostAndPort(host, port), Cancellation)
+        );
         Assert.Equal((StatusCode.InvalidArgument, detail), (failure.StatusCode, failure.Status.Detail));
         Assert.Equal(24, await registry.RegisterAsync(0));
     }
@@ -100,11 +126,16 @@ public sealed class RegistryServerTests : IDisposable
     {
         await using var registry = await StartAsync();
         var failure = await Assert.ThrowsAsync<RpcException>(() => registry.Peer.SaveAsync("k", "t", Cancellation));
-        Assert.Equal((StatusCode.Unimplemented, "This is the registry: save is for a node."), (failure.StatusCode, failure.Status.Detail));
+        Assert.Equal(
+            (StatusCode.Unimplemented, "This is the registry: save is for a node."),
+            (failure.StatusCode, failure.Status.Detail)
+        );
         await Assert.ThrowsAsync<RpcException>(() => registry.Peer.FindAsync("k", Cancellation));
         await Assert.ThrowsAsync<RpcException>(() => registry.Peer.RemoveAsync("k", Cancellation));
         await Assert.ThrowsAsync<RpcException>(() => registry.Peer.GetFingerTableAsync(Cancellation));
-        await Assert.ThrowsAsync<RpcException>(() => registry.Peer.DeligateIdsAsync(new deligate_input(), Cancellation));
+        await Assert.ThrowsAsync<RpcException>(() =>
+            registry.Peer.DeligateIdsAsync(new deligate_input(), Cancellation)
+        );
     }
 
     [Fact]
@@ -143,7 +174,10 @@ public sealed class RegistryServerTests : IDisposable
         }
 
         await using var again = await RegistryUnderTest.StartAsync(_directory["data"], bits: 4, forgets: true);
-        Assert.Equal($"no node of the ring in '{_directory["data"]}' answers: a new ring begins.", Assert.Single(again.Told));
+        Assert.Equal(
+            $"no node of the ring in '{_directory["data"]}' answers: a new ring begins.",
+            Assert.Single(again.Told)
+        );
         Assert.Equal(12, await again.RegisterAsync(0));
     }
 
@@ -183,7 +217,10 @@ public sealed class RegistryServerTests : IDisposable
         }
 
         var failure = await Assert.ThrowsAsync<CommandException>(() => StartAsync(bits: 6));
-        Assert.Equal($"'{_directory["data"]}' holds a ring of m = 5: start the registry with 5, or give another directory with --data.", failure.Message);
+        Assert.Equal(
+            $"'{_directory["data"]}' holds a ring of m = 5: start the registry with 5, or give another directory with --data.",
+            failure.Message
+        );
     }
 
     [Fact]
@@ -199,7 +236,11 @@ public sealed class RegistryServerTests : IDisposable
         bytes[^1] ^= 1;
         await File.WriteAllBytesAsync(file, bytes, Cancellation);
         var failure = await Assert.ThrowsAsync<CommandException>(() => StartAsync());
-        Assert.Contains("is damaged: its checksum does not fit its content. Remove that directory", failure.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "is damaged: its checksum does not fit its content. Remove that directory",
+            failure.Message,
+            StringComparison.Ordinal
+        );
         Assert.DoesNotContain('\n', failure.Message);
     }
 
@@ -220,7 +261,9 @@ public sealed class RegistryServerTests : IDisposable
     {
         await using var registry = await StartAsync();
         var options = new RegistryOptions(registry.Address, 5, _directory["other"]);
-        var failure = await Assert.ThrowsAsync<PortException>(() => RegistryServer.StartAsync(options, _ => { }, _ => { }));
+        var failure = await Assert.ThrowsAsync<PortException>(() =>
+            RegistryServer.StartAsync(options, _ => { }, _ => { })
+        );
         Assert.Equal($"{registry.Address} is taken: stop what listens there, or choose another port.", failure.Message);
         await using var other = await RegistryUnderTest.StartAsync(_directory["other"]);
     }

@@ -14,8 +14,15 @@ internal sealed class RegistryUnderTest : IAsyncDisposable
     /// <summary>Only a hanging call meets this.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
-    /// <summary>A busy machine kills nobody: nodes have all the time of a test to begin and to answer, and those that refuse are still found.</summary>
-    public static readonly FailureDetectorOptions Patient = new() { FirstAnswerTimeout = TimeSpan.FromMinutes(10), AnswerTimeout = Limit };
+    /// <summary>
+    /// A busy machine kills nobody: nodes have all the time of a test to begin and to answer, and those that refuse are
+    /// still found.
+    /// </summary>
+    public static readonly FailureDetectorOptions Patient = new()
+    {
+        FirstAnswerTimeout = TimeSpan.FromMinutes(10),
+        AnswerTimeout = Limit,
+    };
 
     private readonly PrintedLines _output = new();
     private readonly PrintedLines _told = new();
@@ -36,31 +43,44 @@ internal sealed class RegistryUnderTest : IAsyncDisposable
     /// <summary>The lines on standard error.</summary>
     public string[] Told => [.. _told.All];
 
-    public static Task<RegistryUnderTest> StartAsync(string data, int bits = 5, bool forgets = false, FailureDetectorOptions? detector = null) => TestSetup.RetryAsync(async () =>
-    {
-        var registry = new RegistryUnderTest(FreeAddress.Take());
-        var options = new RegistryOptions(registry.Address, bits, data) { ForgetsDeadRing = forgets, Detector = detector ?? Patient };
-        try
+    public static Task<RegistryUnderTest> StartAsync(
+        string data,
+        int bits = 5,
+        bool forgets = false,
+        FailureDetectorOptions? detector = null
+    ) =>
+        TestSetup.RetryAsync(async () =>
         {
-            registry.Server = await RegistryServer.StartAsync(options, registry._output.Add, registry._told.Add);
-            return registry;
-        }
-        catch (PortException failure)
-        {
-            registry.Peer.Dispose();
-            throw new TestSetupException(failure.Message, failure);
-        }
-        catch
-        {
-            registry.Peer.Dispose();
-            throw;
-        }
-    });
+            var registry = new RegistryUnderTest(FreeAddress.Take());
+            var options = new RegistryOptions(registry.Address, bits, data)
+            {
+                ForgetsDeadRing = forgets,
+                Detector = detector ?? Patient,
+            };
+            try
+            {
+                registry.Server = await RegistryServer.StartAsync(options, registry._output.Add, registry._told.Add);
+                return registry;
+            }
+            catch (PortException failure)
+            {
+                registry.Peer.Dispose();
+                throw new TestSetupException(failure.Message, failure);
+            }
+            catch
+            {
+                registry.Peer.Dispose();
+                throw;
+            }
+        });
 
     /// <summary>Waits until the table is as it should be.</summary>
     public async Task<RegistryTable> WaitAsync(Func<RegistryTable, bool> condition)
     {
-        await Eventually.TrueAsync(() => condition(Server.Keeper.Table), "The table does not become what it should be.");
+        await Eventually.TrueAsync(
+            () => condition(Server.Keeper.Table),
+            "The table does not become what it should be."
+        );
         return Server.Keeper.Table;
     }
 

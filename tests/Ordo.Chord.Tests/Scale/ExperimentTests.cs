@@ -5,7 +5,10 @@ using Experiment = Ordo.Chord.Simulator.Experiments.IExperiment;
 
 namespace Ordo.Chord.Tests.Scale;
 
-/// <summary>The experiments of the page on scale with rings of 500 nodes: every bar holds there as well, and what they write can be read.</summary>
+/// <summary>
+/// The experiments of the page on scale with rings of 500 nodes: every bar holds there as well, and what they write can
+/// be read.
+/// </summary>
 public sealed class ExperimentTests
 {
     private const int Nodes = 500;
@@ -17,10 +20,12 @@ public sealed class ExperimentTests
     public void Mean_paths_stay_below_half_the_logarithm_and_a_half() => HoldsAndCanBeRead(new PathLength(), bars: 1);
 
     [Fact]
-    public void After_half_of_the_nodes_died_at_once_every_lookup_finds_the_first_living_node() => HoldsAndCanBeRead(new MassFailure(), bars: 1);
+    public void After_half_of_the_nodes_died_at_once_every_lookup_finds_the_first_living_node() =>
+        HoldsAndCanBeRead(new MassFailure(), bars: 1);
 
     [Fact]
-    public void While_nodes_join_and_crash_every_lookup_finds_the_owner() => HoldsAndCanBeRead(new Churn(0.10), bars: 2);
+    public void While_nodes_join_and_crash_every_lookup_finds_the_owner() =>
+        HoldsAndCanBeRead(new Churn(0.10), bars: 2);
 
     [Fact]
     public void Keys_spread_as_places_by_chance_let_them()
@@ -38,7 +43,10 @@ public sealed class ExperimentTests
 
         Assert.Equal(0, Times(table.Rows[0][1]), 1);
         Assert.InRange(Times(table.Rows[^1][1]), 0.4, 0.7);
-        Assert.True(Times(table.Rows[^1][3]) < Times(table.Rows[0][3]) / 2, $"seed {Seed}: {table.Rows[0][3]} with one place, {table.Rows[^1][3]} with twenty");
+        Assert.True(
+            Times(table.Rows[^1][3]) < Times(table.Rows[0][3]) / 2,
+            $"seed {Seed}: {table.Rows[0][3]} with one place, {table.Rows[^1][3]} with twenty"
+        );
 
         static double Times(string cell) => double.Parse(cell[..^1], System.Globalization.CultureInfo.InvariantCulture);
     }
@@ -57,7 +65,9 @@ public sealed class ExperimentTests
         var page = ScaleDocument.Page(Small, [section]);
 
         Assert.Equal(bars, section.Bars.Count);
-        Assert.All(section.Bars, bar => Assert.True(bar.Holds, $"seed {Seed}, {bar.What}: {bar.Ours}, not {bar.Limit}"));
+        Assert.All(section.Bars, bar =>
+            Assert.True(bar.Holds, $"seed {Seed}, {bar.What}: {bar.Ours}, not {bar.Limit}")
+        );
         Assert.All(section.Tables, table => Assert.All(table.Rows, row => Assert.Equal(table.Head.Count, row.Count)));
         Assert.All(section.Figures, figure =>
         {

@@ -3,7 +3,9 @@ using Ordo.Chord.Simulator.Charts;
 
 namespace Ordo.Chord.Tests.Scale;
 
-/// <summary>Charts: they stand alone, say what they show to those who cannot see them, and keep every point inside.</summary>
+/// <summary>
+/// Charts: they stand alone, say what they show to those who cannot see them, and keep every point inside.
+/// </summary>
 public sealed class SvgChartTests
 {
     private static readonly XNamespace Svg = "http://www.w3.org/2000/svg";
@@ -11,7 +13,9 @@ public sealed class SvgChartTests
     [Fact]
     public void A_chart_names_itself_and_follows_the_readers_screen()
     {
-        var root = Draw(Of(new ChartLine("a < b & \"c\"", LineKind.Measured, [new ChartPoint(0, 1, 0, 2), new ChartPoint(4, 3)])));
+        var root = Draw(
+            Of(new ChartLine("a < b & \"c\"", LineKind.Measured, [new ChartPoint(0, 1, 0, 2), new ChartPoint(4, 3)]))
+        );
 
         Assert.Equal("img", root.Attribute("role")!.Value);
         Assert.Equal("title description", root.Attribute("aria-labelledby")!.Value);
@@ -30,7 +34,10 @@ public sealed class SvgChartTests
         Assert.Equal(points.Length + 1, Marks(LineKind.Measured));
         Assert.Equal(0, Marks(LineKind.Reference));
 
-        int Marks(LineKind kind) => Draw(Of(new ChartLine("line", kind, points))).Descendants(Svg + "path").Count(static path => path.Attribute("class")!.Value.StartsWith("mark", StringComparison.Ordinal));
+        int Marks(LineKind kind) =>
+            Draw(Of(new ChartLine("line", kind, points)))
+                .Descendants(Svg + "path")
+                .Count(static path => path.Attribute("class")!.Value.StartsWith("mark", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -57,7 +64,8 @@ public sealed class SvgChartTests
         Assert.Equal(axis.Max, axis.Ticks[^1].Value, 9);
     }
 
-    private static Chart Of(params ChartLine[] lines) => new("What & how", "In a sentence.", ChartAxis.FromZero("x", 4), ChartAxis.FromZero("y", 4), lines);
+    private static Chart Of(params ChartLine[] lines) =>
+        new("What & how", "In a sentence.", ChartAxis.FromZero("x", 4), ChartAxis.FromZero("y", 4), lines);
 
     private static XElement Draw(Chart chart) => XDocument.Parse(SvgChart.Write(chart)).Root!;
 }

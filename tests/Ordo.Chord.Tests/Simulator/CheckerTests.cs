@@ -18,7 +18,11 @@ public sealed class CheckerTests
         var nodes = ring.Grow(5);
         Assert.Null(ring.Problem);
         nodes[0].Machine.Table.Forget(nodes[0].Machine.Table.Successor);
-        Assert.Contains("behind it instead of", new OneRing().Problem(new RingView(ring.World)), StringComparison.Ordinal);
+        Assert.Contains(
+            "behind it instead of",
+            new OneRing().Problem(new RingView(ring.World)),
+            StringComparison.Ordinal
+        );
         Assert.NotNull(new OrderedSuccessorLists().Problem(new RingView(ring.World)));
     }
 
@@ -62,8 +66,22 @@ public sealed class CheckerTests
         Assert.True(LinearizableKeys.IsLinearizable([put, late, Read("2", 40, 50)]));
         Assert.False(LinearizableKeys.IsLinearizable([put, late, Read("1", 40, 50)]));
         Assert.False(LinearizableKeys.IsLinearizable([put, Read(null, 40, 50)]));
-        Assert.True(LinearizableKeys.IsLinearizable([put, Done(OperationKind.Put, "2", 5, 30), Read("1", 12, 20), Read("2", 15, 40)]));
-        Assert.False(LinearizableKeys.IsLinearizable([put, Done(OperationKind.Put, "2", 12, 30), Read("2", 13, 15), Read("1", 16, 18)]));
+        Assert.True(
+            LinearizableKeys.IsLinearizable([
+                put,
+                Done(OperationKind.Put, "2", 5, 30),
+                Read("1", 12, 20),
+                Read("2", 15, 40),
+            ])
+        );
+        Assert.False(
+            LinearizableKeys.IsLinearizable([
+                put,
+                Done(OperationKind.Put, "2", 12, 30),
+                Read("2", 13, 15),
+                Read("1", 16, 18),
+            ])
+        );
         Assert.False(LinearizableKeys.IsLinearizable([put, Done(OperationKind.Save, "2", 20, 30)]));
 
         // An operation without an end may have been done at any time, or never; one that was refused never was.

@@ -3,7 +3,10 @@ using Ordo.Chord.Web;
 
 namespace Ordo.Chord.Tests.Web;
 
-/// <summary>A ring that is always in order, without nodes: who is in it is set, and tables and ways are computed as the paper defines them.</summary>
+/// <summary>
+/// A ring that is always in order, without nodes: who is in it is set, and tables and ways are computed as the paper
+/// defines them.
+/// </summary>
 internal sealed class FakeRing : IRingView
 {
     private readonly Lock _lock = new();
@@ -13,11 +16,14 @@ internal sealed class FakeRing : IRingView
     private readonly RingId _self;
     private List<RingId> _places;
 
-    /// <summary>A ring of numbered places with nodes at some of them; the first one is the node whose page it is.</summary>
+    /// <summary>
+    /// A ring of numbered places with nodes at some of them; the first one is the node whose page it is.
+    /// </summary>
     public FakeRing(int bits, params int[] nodes)
-        : this(new RingSpace(bits, KeyHash.Adler32), [.. nodes.Select(node => new RingSpace(bits, KeyHash.Adler32).FromNumber(node))])
-    {
-    }
+        : this(
+            new RingSpace(bits, KeyHash.Adler32),
+            [.. nodes.Select(node => new RingSpace(bits, KeyHash.Adler32).FromNumber(node))]
+        ) { }
 
     private FakeRing(RingSpace space, IReadOnlyList<RingId> nodes)
     {
@@ -42,13 +48,18 @@ internal sealed class FakeRing : IRingView
 
     /// <summary>A ring of the paper, of that many nodes at the places of their addresses.</summary>
     public static FakeRing OfSha1(int count) =>
-        new(RingSpace.Sha1, [.. Enumerable.Range(0, count).Select(index => RingSpace.Sha1.PlaceOfNode($"10.0.0.1:{index}", 0))]);
+        new(
+            RingSpace.Sha1,
+            [.. Enumerable.Range(0, count).Select(index => RingSpace.Sha1.PlaceOfNode($"10.0.0.1:{index}", 0))]
+        );
 
     public string IdOf(int number) => _space.FromNumber(number).ToString();
 
-    public void Join(int number, string address, long keys = 0) => Change(_space.FromNumber(number), (address, keys, RingNode.Live));
+    public void Join(int number, string address, long keys = 0) =>
+        Change(_space.FromNumber(number), (address, keys, RingNode.Live));
 
-    public void Silence(int number) => Change(_space.FromNumber(number), (_nodes[_space.FromNumber(number)].Address, 0, RingNode.Silent));
+    public void Silence(int number) =>
+        Change(_space.FromNumber(number), (_nodes[_space.FromNumber(number)].Address, 0, RingNode.Silent));
 
     public void Leave(int number)
     {
@@ -82,8 +93,24 @@ internal sealed class FakeRing : IRingView
 
             Looks++;
             var nodes = _places.Select(place => new RingNode(
-                place.ToString(), _space.Show(place), place.Turn, _nodes[place].Address, _nodes[place].Keys, CopiesAt(place), _nodes[place].State));
-            return Task.FromResult(new RingPicture(_self.ToString(), _space.Bits, _space.Hash == KeyHash.Adler32 ? "registry" : "ring", 3, [.. nodes], Problem));
+                place.ToString(),
+                _space.Show(place),
+                place.Turn,
+                _nodes[place].Address,
+                _nodes[place].Keys,
+                CopiesAt(place),
+                _nodes[place].State
+            ));
+            return Task.FromResult(
+                new RingPicture(
+                    _self.ToString(),
+                    _space.Bits,
+                    _space.Hash == KeyHash.Adler32 ? "registry" : "ring",
+                    3,
+                    [.. nodes],
+                    Problem
+                )
+            );
         }
     }
 
@@ -97,9 +124,24 @@ internal sealed class FakeRing : IRingView
             }
 
             var before = After(node, -1);
-            var successors = Enumerable.Range(1, Math.Min(3, _nodes.Count)).Select(steps => After(node, steps).ToString()).Distinct(StringComparer.Ordinal);
-            return Task.FromResult<NodePicture?>(new NodePicture(
-                id, _space.Show(node), known.Address, before.ToString(), [.. successors], FingersOf(node), known.Keys, CopiesAt(node), before.Turn, "ordo"));
+            var successors = Enumerable
+                .Range(1, Math.Min(3, _nodes.Count))
+                .Select(steps => After(node, steps).ToString())
+                .Distinct(StringComparer.Ordinal);
+            return Task.FromResult<NodePicture?>(
+                new NodePicture(
+                    id,
+                    _space.Show(node),
+                    known.Address,
+                    before.ToString(),
+                    [.. successors],
+                    FingersOf(node),
+                    known.Keys,
+                    CopiesAt(node),
+                    before.Turn,
+                    "ordo"
+                )
+            );
         }
     }
 
@@ -113,12 +155,26 @@ internal sealed class FakeRing : IRingView
             while (path[^1] != owner)
             {
                 var here = path[^1];
-                var closer = Enumerable.Range(0, _space.Bits).Select(index => OwnerOf(_space.FingerStart(here, index))).Where(node => node.IsBetween(here, place));
+                var closer = Enumerable
+                    .Range(0, _space.Bits)
+                    .Select(index => OwnerOf(_space.FingerStart(here, index)))
+                    .Where(node => node.IsBetween(here, place));
                 path.Add(closer.Any() ? closer.MaxBy(node => node - here) : After(here, 1));
             }
 
             var found = _texts.TryGetValue(key, out var text);
-            return Task.FromResult(new LookupPicture(key, _space.Show(place), place.Turn, [.. path.Select(node => node.ToString())], owner.ToString(), found, text, null));
+            return Task.FromResult(
+                new LookupPicture(
+                    key,
+                    _space.Show(place),
+                    place.Turn,
+                    [.. path.Select(node => node.ToString())],
+                    owner.ToString(),
+                    found,
+                    text,
+                    null
+                )
+            );
         }
     }
 
@@ -158,7 +214,8 @@ internal sealed class FakeRing : IRingView
     }
 
     // A node so many steps clockwise.
-    private RingId After(RingId node, int steps) => _places[(_places.BinarySearch(node) + steps + (3 * _places.Count)) % _places.Count];
+    private RingId After(RingId node, int steps) =>
+        _places[(_places.BinarySearch(node) + steps + (3 * _places.Count)) % _places.Count];
 
     private long CopiesAt(RingId node) =>
         Enumerable.Range(1, Math.Min(2, _nodes.Count - 1)).Sum(steps => _nodes[After(node, -steps)].Keys);

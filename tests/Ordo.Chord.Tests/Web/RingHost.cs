@@ -25,7 +25,10 @@ internal sealed class RingHost : IAsyncDisposable
     {
         var port = at ?? FreePorts.Tcp();
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore().UseUrls($"http://127.0.0.1:{port}").ConfigureKestrel(kestrel => WebFace.Allow(kestrel.Limits));
+        builder
+            .WebHost.UseKestrelCore()
+            .UseUrls($"http://127.0.0.1:{port}")
+            .ConfigureKestrel(kestrel => WebFace.Allow(kestrel.Limits));
         builder.Services.AddRoutingCore();
         builder.Logging.ClearProviders();
         var app = builder.Build();

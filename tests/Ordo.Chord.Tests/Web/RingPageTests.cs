@@ -4,7 +4,10 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Ordo.Chord.Tests.Web;
 
-/// <summary>The page as Chromium shows it. <see cref="Shown"/> fails a test whose page had an error, wrote to the console or wanted what its policy forbids.</summary>
+/// <summary>
+/// The page as Chromium shows it. <see cref="Shown"/> fails a test whose page had an error, wrote to the console or
+/// wanted what its policy forbids.
+/// </summary>
 [Tier(TestTier.Integration)]
 public sealed class RingPageTests(Chromium chromium) : IClassFixture<Chromium>
 {
@@ -23,7 +26,8 @@ public sealed class RingPageTests(Chromium chromium) : IClassFixture<Chromium>
             await Expect(shown.LabelOf(node)).ToHaveTextAsync(node == 24 ? "241 key" : $"{node}0 keys");
         }
 
-        await Expect(shown.At("#facts")).ToHaveTextAsync("6 nodes · 32 places · 1 key, each on 3 nodes · with a registry");
+        await Expect(shown.At("#facts"))
+            .ToHaveTextAsync("6 nodes · 32 places · 1 key, each on 3 nodes · with a registry");
         await Expect(shown.At("#state")).ToHaveTextAsync("live");
     }
 
@@ -157,7 +161,11 @@ public sealed class RingPageTests(Chromium chromium) : IClassFixture<Chromium>
     [Fact]
     public async Task Who_wants_no_movement_gets_none()
     {
-        await using var shown = await Shown.OpenAsync(chromium, new FakeRing(5, Six), new() { ReducedMotion = ReducedMotion.Reduce });
+        await using var shown = await Shown.OpenAsync(
+            chromium,
+            new FakeRing(5, Six),
+            new() { ReducedMotion = ReducedMotion.Reduce }
+        );
         await shown.LookUpAsync("alpha");
         await Expect(shown.At(".way .hop")).ToHaveCountAsync(2);
         Assert.Equal(0, await shown.Page.EvaluateAsync<int>("document.getAnimations().length"));
@@ -166,7 +174,14 @@ public sealed class RingPageTests(Chromium chromium) : IClassFixture<Chromium>
     [Fact]
     public async Task On_a_phone_nothing_is_wider_than_the_screen()
     {
-        await using var shown = await Shown.OpenAsync(chromium, FakeRing.OfSha1(20), new() { ViewportSize = new() { Width = 360, Height = 740 } });
+        await using var shown = await Shown.OpenAsync(
+            chromium,
+            FakeRing.OfSha1(20),
+            new()
+            {
+                ViewportSize = new() { Width = 360, Height = 740 },
+            }
+        );
         await Expect(shown.Nodes).ToHaveCountAsync(20);
         await shown.LookUpAsync(new string('x', 500));
         await Expect(shown.At("#answer .summary")).ToBeVisibleAsync();

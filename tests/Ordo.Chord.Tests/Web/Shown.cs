@@ -3,7 +3,9 @@ using Ordo.Browser;
 
 namespace Ordo.Chord.Tests.Web;
 
-/// <summary>The page of a fake ring, open in the browser. What the browser complains of is kept, and fails the test at its end.</summary>
+/// <summary>
+/// The page of a fake ring, open in the browser. What the browser complains of is kept, and fails the test at its end.
+/// </summary>
 internal sealed class Shown : IAsyncDisposable
 {
     private readonly Complaints _complaints;
@@ -23,7 +25,11 @@ internal sealed class Shown : IAsyncDisposable
     /// <summary>The nodes of the picture.</summary>
     public ILocator Nodes => At("#ring circle.node");
 
-    public static async Task<Shown> OpenAsync(Chromium chromium, FakeRing ring, BrowserNewContextOptions? options = null)
+    public static async Task<Shown> OpenAsync(
+        Chromium chromium,
+        FakeRing ring,
+        BrowserNewContextOptions? options = null
+    )
     {
         var page = await chromium.NewPageAsync(options);
         var shown = new Shown(await RingHost.StartAsync(ring), ring, page);
@@ -50,7 +56,9 @@ internal sealed class Shown : IAsyncDisposable
         await At("#search button[type=submit]").ClickAsync();
     }
 
-    /// <summary>Stops the node behind the page. From here on the browser may complain of requests that nobody answers.</summary>
+    /// <summary>
+    /// Stops the node behind the page. From here on the browser may complain of requests that nobody answers.
+    /// </summary>
     public async Task StopHostAsync()
     {
         _complaints.MayLoseServer = true;

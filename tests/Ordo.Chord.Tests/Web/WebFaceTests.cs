@@ -8,7 +8,10 @@ namespace Ordo.Chord.Tests.Web;
 /// <summary>What the face answers, over a loopback connection.</summary>
 public sealed partial class WebFaceTests : IAsyncLifetime
 {
-    /// <summary>How long a match may take, in ms of real time: far above what a loaded machine needs, it only ends one that would never end.</summary>
+    /// <summary>
+    /// How long a match may take, in ms of real time: far above what a loaded machine needs, it only ends one that
+    /// would never end.
+    /// </summary>
     private const int MatchLimitMs = 60_000;
 
     private readonly FakeRing _ring = new(5, 24, 26, 2, 16, 31, 25);
@@ -35,19 +38,42 @@ public sealed partial class WebFaceTests : IAsyncLifetime
         var seen = new HashSet<string>(StringComparer.Ordinal) { "/" };
         while (waiting.TryDequeue(out var path))
         {
-            using var answer = await _client.GetAsync(new Uri(path, UriKind.Relative), TestContext.Current.CancellationToken);
+            using var answer = await _client.GetAsync(
+                new Uri(path, UriKind.Relative),
+                TestContext.Current.CancellationToken
+            );
             Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-            Assert.StartsWith("default-src 'none'; script-src 'self'", answer.Headers.GetValues("Content-Security-Policy").Single(), StringComparison.Ordinal);
-            var text = (await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken)).Replace("http://www.w3.org/2000/svg", "", StringComparison.Ordinal);
+            Assert.StartsWith(
+                "default-src 'none'; script-src 'self'",
+                answer.Headers.GetValues("Content-Security-Policy").Single(),
+                StringComparison.Ordinal
+            );
+            var text = (await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken)).Replace(
+                "http://www.w3.org/2000/svg",
+                "",
+                StringComparison.Ordinal
+            );
             Assert.DoesNotContain("://", text, StringComparison.Ordinal);
-            foreach (var named in Reference().Matches(text).Select(match => $"/{match.Groups["path"].Value}").Where(named => named != "/api/ring" && seen.Add(named)))
+            foreach (
+                var named in Reference()
+                    .Matches(text)
+                    .Select(match => $"/{match.Groups["path"].Value}")
+                    .Where(named => named != "/api/ring" && seen.Add(named))
+            )
             {
                 waiting.Enqueue(named);
             }
         }
 
-        var files = Directory.GetFiles(PagesFolder()).Select(Path.GetFileName).Where(file => file != "ring.html").Select(file => $"/{file}");
-        Assert.Equal([.. files.Order(StringComparer.Ordinal)], seen.Where(path => path != "/").Order(StringComparer.Ordinal));
+        var files = Directory
+            .GetFiles(PagesFolder())
+            .Select(Path.GetFileName)
+            .Where(file => file != "ring.html")
+            .Select(file => $"/{file}");
+        Assert.Equal(
+            [.. files.Order(StringComparer.Ordinal)],
+            seen.Where(path => path != "/").Order(StringComparer.Ordinal)
+        );
     }
 
     [Fact]
@@ -66,9 +92,23 @@ public sealed partial class WebFaceTests : IAsyncLifetime
         _ring.Save("\"<b>🦊", "a text");
         Assert.Equal(6, (await JsonAsync("/api/ring")).GetProperty("nodes").GetArrayLength());
         var node = await JsonAsync($"/api/node/{_ring.IdOf(24).ToUpperInvariant()}");
-        Assert.Equal(("24", _ring.IdOf(16), 0.5), (node.GetProperty("label").GetString(), node.GetProperty("predecessor").GetString(), node.GetProperty("ownsFrom").GetDouble()));
+        Assert.Equal(
+            ("24", _ring.IdOf(16), 0.5),
+            (
+                node.GetProperty("label").GetString(),
+                node.GetProperty("predecessor").GetString(),
+                node.GetProperty("ownsFrom").GetDouble()
+            )
+        );
         var lookup = await JsonAsync($"/api/lookup?key={Uri.EscapeDataString("\"<b>🦊")}");
-        Assert.Equal(("\"<b>🦊", true, "a text"), (lookup.GetProperty("key").GetString(), lookup.GetProperty("found").GetBoolean(), lookup.GetProperty("text").GetString()));
+        Assert.Equal(
+            ("\"<b>🦊", true, "a text"),
+            (
+                lookup.GetProperty("key").GetString(),
+                lookup.GetProperty("found").GetBoolean(),
+                lookup.GetProperty("text").GetString()
+            )
+        );
         Assert.Equal("1", (await JsonAsync("/api/lookup?key=")).GetProperty("place").GetString());
     }
 
@@ -82,18 +122,31 @@ public sealed partial class WebFaceTests : IAsyncLifetime
     public async Task A_bad_request_gets_one_clear_problem(string path, int status, string detail)
     {
         using var answer = await GetAsync(path);
-        Assert.Equal((status, "application/problem+json"), ((int)answer.StatusCode, answer.Content.Headers.ContentType?.MediaType));
-        Assert.StartsWith(detail, (await ReadAsync(answer)).GetProperty("detail").GetString(), StringComparison.Ordinal);
+        Assert.Equal(
+            (status, "application/problem+json"),
+            ((int)answer.StatusCode, answer.Content.Headers.ContentType?.MediaType)
+        );
+        Assert.StartsWith(
+            detail,
+            (await ReadAsync(answer)).GetProperty("detail").GetString(),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public async Task The_longest_key_works_and_one_byte_more_is_refused()
     {
         var longest = string.Concat(Enumerable.Repeat("é", WebFace.MaxKeyBytes / 2));
-        Assert.Equal(longest, (await JsonAsync($"/api/lookup?key={Uri.EscapeDataString(longest)}")).GetProperty("key").GetString());
+        Assert.Equal(
+            longest,
+            (await JsonAsync($"/api/lookup?key={Uri.EscapeDataString(longest)}")).GetProperty("key").GetString()
+        );
         using var answer = await GetAsync($"/api/lookup?key={Uri.EscapeDataString(longest)}x");
         Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
-        Assert.Equal("A key looked up here has at most 65536 bytes in UTF-8.", (await ReadAsync(answer)).GetProperty("detail").GetString());
+        Assert.Equal(
+            "A key looked up here has at most 65536 bytes in UTF-8.",
+            (await ReadAsync(answer)).GetProperty("detail").GetString()
+        );
     }
 
     [Fact]
@@ -111,18 +164,28 @@ public sealed partial class WebFaceTests : IAsyncLifetime
     private async Task<JsonElement> JsonAsync(string path)
     {
         using var answer = await GetAsync(path);
-        Assert.Equal((HttpStatusCode.OK, "application/json"), (answer.StatusCode, answer.Content.Headers.ContentType?.MediaType));
+        Assert.Equal(
+            (HttpStatusCode.OK, "application/json"),
+            (answer.StatusCode, answer.Content.Headers.ContentType?.MediaType)
+        );
         return await ReadAsync(answer);
     }
 
-    private Task<HttpResponseMessage> GetAsync(string path) => _client.GetAsync(new Uri(path, UriKind.Relative), TestContext.Current.CancellationToken);
+    private Task<HttpResponseMessage> GetAsync(string path) =>
+        _client.GetAsync(new Uri(path, UriKind.Relative), TestContext.Current.CancellationToken);
 
     private static async Task<JsonElement> ReadAsync(HttpResponseMessage answer)
     {
-        using var document = JsonDocument.Parse(await answer.Content.ReadAsStreamAsync(TestContext.Current.CancellationToken));
+        using var document = JsonDocument.Parse(
+            await answer.Content.ReadAsStreamAsync(TestContext.Current.CancellationToken)
+        );
         return document.RootElement.Clone();
     }
 
-    [GeneratedRegex("""(?:(?:href|src)="/|from '\./)(?<path>[^"']+)["']""", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: MatchLimitMs)]
+    [GeneratedRegex(
+        """(?:(?:href|src)="/|from '\./)(?<path>[^"']+)["']""",
+        RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: MatchLimitMs
+    )]
     private static partial Regex Reference();
 }

@@ -10,7 +10,15 @@ public sealed class FilesTests : IAsyncDisposable
     private readonly int _port = FreePorts.Range(9);
     private readonly RunningProgram?[] _servers = new RunningProgram?[3];
 
-    public FilesTests() => File.WriteAllLines(_folder["servers.config"], Enumerable.Range(0, 3).Select(server => $"{server} 127.0.0.1 {_port + (3 * server)} {_port + (3 * server) + 1} {ClientPort(server)}"));
+    public FilesTests() =>
+        File.WriteAllLines(
+            _folder["servers.config"],
+            Enumerable
+                .Range(0, 3)
+                .Select(server =>
+                    $"{server} 127.0.0.1 {_port + (3 * server)} {_port + (3 * server) + 1} {ClientPort(server)}"
+                )
+        );
 
     [Fact]
     public async Task The_published_script_is_answered_word_for_word_by_any_server()
@@ -31,8 +39,18 @@ public sealed class FilesTests : IAsyncDisposable
                     @"""SERVER: ERROR: FILE 'file.txt' NOT IN FILESYSTEM AT THIS TIME""",
                 ],
                 await AskAsync(
-                    server, "create file.txt", "append file.txt Lorem ipsum  dolor sit amet", "append file.txt consectetur adipiscing elit", "read file.txt", "create file.txt", "delete file.txt",
-                    "delete file.txt", "append file.txt more", "read file.txt"));
+                    server,
+                    "create file.txt",
+                    "append file.txt Lorem ipsum  dolor sit amet",
+                    "append file.txt consectetur adipiscing elit",
+                    "read file.txt",
+                    "create file.txt",
+                    "delete file.txt",
+                    "delete file.txt",
+                    "append file.txt more",
+                    "read file.txt"
+                )
+            );
         }
     }
 
@@ -44,14 +62,23 @@ public sealed class FilesTests : IAsyncDisposable
         await StartAsync(2);
         await HasAsync(2, "read a", @"""SERVER: READING FILE 'a':\none\n""");
 
-        var leader = _servers[0]!.Output.Last(line => line.StartsWith("FOLLOWER: New leader is ", StringComparison.Ordinal))[^1] - '0';
+        var leader =
+            _servers[0]!.Output.Last(line => line.StartsWith("FOLLOWER: New leader is ", StringComparison.Ordinal))[^1]
+            - '0';
         await _servers[leader]!.KillAsync();
-        await HasAsync((leader + 1) % 3, "create b", @"""    SERVER: CREATED FILE 'b'\n""", @"""    SERVER: ERROR: FILE 'b' ALREADY EXISTS\n"""); // The latter after an outcome that was unknown.
+        await HasAsync(
+            (leader + 1) % 3,
+            "create b",
+            @"""    SERVER: CREATED FILE 'b'\n""",
+            @"""    SERVER: ERROR: FILE 'b' ALREADY EXISTS\n"""
+        ); // The latter after an outcome that was unknown.
 
         await StartAsync(leader);
         await HasAsync(leader, "read b", @"""SERVER: READING FILE 'b':\n""");
         await HasAsync((leader + 2) % 3, "read b", @"""SERVER: READING FILE 'b':\n""");
-        Assert.Single(Enumerable.Range(0, 3).Select(server => File.ReadAllText(_folder[$"server_{server}.history"])).Distinct());
+        Assert.Single(
+            Enumerable.Range(0, 3).Select(server => File.ReadAllText(_folder[$"server_{server}.history"])).Distinct()
+        );
     }
 
     [Fact]
@@ -61,7 +88,17 @@ public sealed class FilesTests : IAsyncDisposable
         await StartAsync(history: ["old.history"], 1, 2);
         await HasAsync(1, "read a", @"""SERVER: READING FILE 'a':\none two\n""");
         await HasAsync(2, "create a", @"""    SERVER: ERROR: FILE 'a' ALREADY EXISTS\n""");
-        await Until.TrueAsync("both have written it", () => Enumerable.Range(1, 2).All(server => File.ReadAllText(_folder[$"server_{server}.history"]).StartsWith("create a 0 0\nappend a one two 0 1\ncreate b 1 0\ndelete b 1 1\ncreate a ", StringComparison.Ordinal)));
+        await Until.TrueAsync("both have written it", () =>
+            Enumerable
+                .Range(1, 2)
+                .All(server =>
+                    File.ReadAllText(_folder[$"server_{server}.history"])
+                        .StartsWith(
+                            "create a 0 0\nappend a one two 0 1\ncreate b 1 0\ndelete b 1 1\ncreate a ",
+                            StringComparison.Ordinal
+                        )
+                )
+        );
     }
 
     [Fact]
@@ -78,8 +115,14 @@ public sealed class FilesTests : IAsyncDisposable
         using var silent = new TcpClient("127.0.0.1", ClientPort(0));
         using var loud = new TcpClient("127.0.0.1", ClientPort(0));
         await loud.GetStream().WriteAsync(new byte[100_000], TestContext.Current.CancellationToken);
-        Assert.Equal([@"""    SERVER: ERROR: INVALID COMMAND 'format c:'\n""", @"""    SERVER: CREATED FILE 'a'\n"""], await AskAsync(0, "format c:", "create a"));
-        Assert.Equal([@"""    SERVER: ERROR: INVALID COMMAND ''\n"""], await AskAsync(0, $"append a {new string('x', 100_000)}"));
+        Assert.Equal(
+            [@"""    SERVER: ERROR: INVALID COMMAND 'format c:'\n""", @"""    SERVER: CREATED FILE 'a'\n"""],
+            await AskAsync(0, "format c:", "create a")
+        );
+        Assert.Equal(
+            [@"""    SERVER: ERROR: INVALID COMMAND ''\n"""],
+            await AskAsync(0, $"append a {new string('x', 100_000)}")
+        );
         Assert.Equal([@"""SERVER: READING FILE 'a':\n"""], await AskAsync(0, "read a"));
     }
 
@@ -89,7 +132,11 @@ public sealed class FilesTests : IAsyncDisposable
     {
         await StartAsync(0, 1);
         var client = await RunningProgram.RunAsync(
-            _folder.Path, Repository.Ordo, ["classic", "files", "client", "127.0.0.1", $"{ClientPort(0)}"], input: "create a\n\nread\nsleep 0.01\nexit\nread a\n");
+            _folder.Path,
+            Repository.Ordo,
+            ["classic", "files", "client", "127.0.0.1", $"{ClientPort(0)}"],
+            input: "create a\n\nread\nsleep 0.01\nexit\nread a\n"
+        );
         Assert.Equal(
             [
                 $"Connecting to: host=127.0.0.1 and port={ClientPort(0)}",
@@ -105,7 +152,8 @@ public sealed class FilesTests : IAsyncDisposable
                 "Input: CLIENT: Read 'exit' from command line",
                 "CLIENT: EXITING",
             ],
-            client.Succeeded());
+            client.Succeeded()
+        );
     }
 
     [Theory]
@@ -139,12 +187,22 @@ public sealed class FilesTests : IAsyncDisposable
     {
         foreach (var server in servers)
         {
-            _servers[server] = RunningProgram.Ordo(_folder.Path, ["classic", "files", $"{server}", "servers.config", .. history]);
+            _servers[server] = RunningProgram.Ordo(
+                _folder.Path,
+                ["classic", "files", $"{server}", "servers.config", .. history]
+            );
         }
 
         foreach (var server in servers)
         {
-            await _servers[server]!.LineAsync(line => line.StartsWith(_servers.Count(one => one is not null) > 1 ? "FOLLOWER: New leader is" : "CLIENT_LISTENER: LISTENING", StringComparison.Ordinal));
+            await _servers[server]!.LineAsync(line =>
+                line.StartsWith(
+                    _servers.Count(one => one is not null) > 1
+                        ? "FOLLOWER: New leader is"
+                        : "CLIENT_LISTENER: LISTENING",
+                    StringComparison.Ordinal
+                )
+            );
         }
     }
 

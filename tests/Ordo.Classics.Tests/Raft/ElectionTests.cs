@@ -24,10 +24,18 @@ public sealed class ElectionTests
         }
 
         servers.CutOff = MemberId.None;
-        RunUntil(servers, () => servers.All.All(server => server.Values.Count == servers.All.Max(other => other.Values.Count)) && writes[^1].IsCompleted);
-        var committed = Enumerable.Range(0, Elections).Where(number => writes[number] is { IsCompleted: true, Result: true }).ToList();
+        RunUntil(servers, () =>
+            servers.All.All(server => server.Values.Count == servers.All.Max(other => other.Values.Count))
+            && writes[^1].IsCompleted
+        );
+        var committed = Enumerable
+            .Range(0, Elections)
+            .Where(number => writes[number] is { IsCompleted: true, Result: true })
+            .ToList();
         Assert.True(committed.Count > Elections / 2, $"{committed.Count} writes were committed.");
-        Assert.All(servers.All, server => Assert.All(committed, number => Assert.Equal($"{number}", server.Values[$"key{number}"])));
+        Assert.All(servers.All, server =>
+            Assert.All(committed, number => Assert.Equal($"{number}", server.Values[$"key{number}"]))
+        );
     }
 
     private static void RunUntil(SimulatedServers servers, Func<bool> condition)

@@ -19,9 +19,18 @@ public sealed class RaftConfigTests
     [Theory]
     [InlineData("config.conf has 0 servers; allowed: 1 to 255.")]
     [InlineData("config.conf has two servers 0.", "0 127.0.0.1 50000", "0 127.0.0.1 50001")]
-    [InlineData("config.conf: '0 127.0.0.1' is no server; a line is 'ID ADDRESS PORT', for example '0 127.0.0.1 50000'.", "0 127.0.0.1")]
-    [InlineData("config.conf: '0 here 50000' is no server; a line is 'ID ADDRESS PORT', for example '0 127.0.0.1 50000'.", "0 here 50000")]
-    [InlineData("config.conf: '0 127.0.0.1 0' is no server; a line is 'ID ADDRESS PORT', for example '0 127.0.0.1 50000'.", "0 127.0.0.1 0")]
+    [InlineData(
+        "config.conf: '0 127.0.0.1' is no server; a line is 'ID ADDRESS PORT', for example '0 127.0.0.1 50000'.",
+        "0 127.0.0.1"
+    )]
+    [InlineData(
+        "config.conf: '0 here 50000' is no server; a line is 'ID ADDRESS PORT', for example '0 127.0.0.1 50000'.",
+        "0 here 50000"
+    )]
+    [InlineData(
+        "config.conf: '0 127.0.0.1 0' is no server; a line is 'ID ADDRESS PORT', for example '0 127.0.0.1 50000'.",
+        "0 127.0.0.1 0"
+    )]
     public void What_is_wrong_is_one_line(string message, params string[] lines)
     {
         Assert.Equal(message, Assert.Throws<CommandException>(() => RaftConfig.Parse(lines, "config.conf")).Message);

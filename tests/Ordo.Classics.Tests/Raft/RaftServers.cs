@@ -17,7 +17,10 @@ internal sealed class RaftServers : IAsyncDisposable
     public RaftServers(int count, int? started = null)
     {
         _port = FreePorts.Range(count);
-        File.WriteAllText(_folder["config.conf"], string.Join('\n', Enumerable.Range(0, count).Select(id => $"{id} 127.0.0.1 {_port + id}")));
+        File.WriteAllText(
+            _folder["config.conf"],
+            string.Join('\n', Enumerable.Range(0, count).Select(id => $"{id} 127.0.0.1 {_port + id}"))
+        );
         for (var id = 0; id < (started ?? count); id++)
         {
             Start(id);
@@ -54,7 +57,9 @@ internal sealed class RaftServers : IAsyncDisposable
     /// <summary>What a server printed last about itself.</summary>
     public (string State, int Term) StateOf(int id)
     {
-        var words = _running[id].Output.LastOrDefault(line => line.StartsWith("I am a ", StringComparison.Ordinal))?.Split(' ', '.');
+        var words = _running[id]
+            .Output.LastOrDefault(line => line.StartsWith("I am a ", StringComparison.Ordinal))
+            ?.Split(' ', '.');
         return words is null ? ("", -1) : (words[3], int.Parse(words[^1], CultureInfo.InvariantCulture));
     }
 
@@ -65,7 +70,10 @@ internal sealed class RaftServers : IAsyncDisposable
         await Until.TrueAsync("one server leads the others", () =>
         {
             var states = _running.Keys.Select(id => (Id: id, Now: StateOf(id))).ToList();
-            leaders = [.. states.Where(server => server.Now.State == "leader").Select(server => (server.Id, server.Now.Term))];
+            leaders =
+            [
+                .. states.Where(server => server.Now.State == "leader").Select(server => (server.Id, server.Now.Term)),
+            ];
             return leaders.Count == 1 && states.All(server => server.Now.Term == leaders[0].Term);
         });
         return leaders[0];

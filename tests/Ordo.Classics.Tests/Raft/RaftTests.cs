@@ -1,6 +1,8 @@
 namespace Ordo.Classics.Tests.Raft;
 
-/// <summary>The checks of specs/s09 §9 with real servers, by clients and a server that share nothing with Ordo.</summary>
+/// <summary>
+/// The checks of specs/s09 §9 with real servers, by clients and a server that share nothing with Ordo.
+/// </summary>
 [Tier(TestTier.Integration)]
 public sealed class RaftTests
 {
@@ -9,10 +11,21 @@ public sealed class RaftTests
     {
         await using var servers = new RaftServers(3);
         var (leader, term) = await servers.LeaderAsync();
-        Assert.Equal([$"The server starts at {servers.AddressOf(leader)}", "I am a follower. Term: 0"], servers[leader].Output.Take(2));
-        Assert.Contains($"The leader is dead\nI am a candidate. Term: {term}\nVoted for node {leader}\nVotes received\nI am a leader. Term: {term}", servers.LinesOf(leader), StringComparison.Ordinal);
+        Assert.Equal(
+            [$"The server starts at {servers.AddressOf(leader)}", "I am a follower. Term: 0"],
+            servers[leader].Output.Take(2)
+        );
+        Assert.Contains(
+            $"The leader is dead\nI am a candidate. Term: {term}\nVoted for node {leader}\nVotes received\nI am a leader. Term: {term}",
+            servers.LinesOf(leader),
+            StringComparison.Ordinal
+        );
 
-        var voter = servers.Running.First(id => servers.LinesOf(id).Contains($"Voted for node {leader}\nI am a follower. Term: {term}", StringComparison.Ordinal));
+        var voter = servers.Running.First(id =>
+            servers
+                .LinesOf(id)
+                .Contains($"Voted for node {leader}\nI am a follower. Term: {term}", StringComparison.Ordinal)
+        );
         Assert.Equal(0, await servers[voter].InterruptAsync());
         Assert.Empty(servers[voter].Errors);
     }
@@ -43,7 +56,9 @@ public sealed class RaftTests
         foreach (var id in (int[])[a, b])
         {
             await ConnectAsync(servers, client, id);
-            await Until.TrueAsync("what was not committed is", async () => await AskAsync(client, "getval key1") == "200" && await AskAsync(client, "getval key2") == "300");
+            await Until.TrueAsync("what was not committed is", async () =>
+                await AskAsync(client, "getval key1") == "200" && await AskAsync(client, "getval key2") == "300"
+            );
         }
 
         Assert.Equal("The client ends", await AskAsync(client, "quit"));
@@ -65,10 +80,15 @@ public sealed class RaftTests
         await using var servers = new RaftServers(3);
         var (first, term) = await servers.LeaderAsync();
         Assert.Equal("{}", await servers.CallAsync(first, "RaftService/Suspend", new { period = 10 }));
-        Assert.Equal("""{"error": "UNAVAILABLE", "text": "The server is currently suspended. Try again later."}""", await servers.CallAsync(first, "RaftService/GetLeader"));
+        Assert.Equal(
+            """{"error": "UNAVAILABLE", "text": "The server is currently suspended. Try again later."}""",
+            await servers.CallAsync(first, "RaftService/GetLeader")
+        );
         Assert.Equal(["Command from client: suspend 10", "Sleeping for 10 seconds"], servers[first].Output.TakeLast(2));
 
-        await Until.TrueAsync("another one leads", () => servers.Running.Any(id => id != first && servers.StateOf(id) is ("leader", var later) && later > term));
+        await Until.TrueAsync("another one leads", () =>
+            servers.Running.Any(id => id != first && servers.StateOf(id) is ("leader", var later) && later > term)
+        );
         await servers.LeaderAsync(); // Of all three, in one term.
     }
 
@@ -79,9 +99,20 @@ public sealed class RaftTests
         await servers[0].LineAsync(line => line == "I am a candidate. Term: 10");
         Assert.DoesNotContain(servers[0].Output, line => line.StartsWith("I am a leader", StringComparison.Ordinal));
         Assert.Equal("""{"id": -1, "address": ""}""", await servers.CallAsync(0, "RaftService/GetLeader"));
-        Assert.Equal("""{"success": false}""", await servers.CallAsync(0, "RaftService/SetVal", new { key = "a", value = "b" }));
+        Assert.Equal(
+            """{"success": false}""",
+            await servers.CallAsync(0, "RaftService/SetVal", new { key = "a", value = "b" })
+        );
         Assert.Contains("Command from client: getleader\nNone", servers.LinesOf(0), StringComparison.Ordinal);
-        string[] aRound = ["Votes received", "I am a follower. Term: 1", "The leader is dead", "I am a candidate. Term: 2", "Voted for node 0", "Votes received"];
+        string[] aRound =
+        [
+            "Votes received",
+            "I am a follower. Term: 1",
+            "The leader is dead",
+            "I am a candidate. Term: 2",
+            "Voted for node 0",
+            "Votes received",
+        ];
         Assert.Equal(aRound, servers[0].Output.SkipWhile(line => line != aRound[0]).Take(aRound.Length));
     }
 
@@ -91,18 +122,44 @@ public sealed class RaftTests
         await using var servers = new RaftServers(1);
         await servers[0].LineAsync(line => line == "I am a leader. Term: 1");
         Assert.Equal("""{"term": 1, "id": 0}""", await servers.CallAsync(0, "ClientService/Connect"));
-        Assert.Equal($$"""{"id": 0, "address": "{{servers.AddressOf(0)}}"}""", await servers.CallAsync(0, "ClientService/GetLeader"));
-        Assert.Equal($$$"""{"leader": {"leader_id": 0, "leader_address": "{{{servers.AddressOf(0)}}}"}}""", await servers.CallAsync(0, "Raft/get_leader"));
+        Assert.Equal(
+            $$"""{"id": 0, "address": "{{servers.AddressOf(0)}}"}""",
+            await servers.CallAsync(0, "ClientService/GetLeader")
+        );
+        Assert.Equal(
+            $$$"""{"leader": {"leader_id": 0, "leader_address": "{{{servers.AddressOf(0)}}}"}}""",
+            await servers.CallAsync(0, "Raft/get_leader")
+        );
 
-        Assert.Equal("""{"success": true}""", await servers.CallAsync(0, "ClientService/SetVal", new { key = "key1", value = "ünö" }));
-        Assert.Equal("""{"success": true, "value": "\u00fcn\u00f6"}""", await servers.CallAsync(0, "Raft/getval", new { key = "key1" }));
-        Assert.Equal("""{"success": true}""", await servers.CallAsync(0, "Raft/setval", new { key = "key1", value = "2" }));
-        Assert.Equal("""{"success": true, "value": "2"}""", await servers.CallAsync(0, "ClientService/GetVal", new { key = "key1" }));
-        Assert.Equal("""{"success": false, "value": "None"}""", await servers.CallAsync(0, "ClientService/GetVal", new { key = "key2" }));
+        Assert.Equal(
+            """{"success": true}""",
+            await servers.CallAsync(0, "ClientService/SetVal", new { key = "key1", value = "ünö" })
+        );
+        Assert.Equal(
+            """{"success": true, "value": "\u00fcn\u00f6"}""",
+            await servers.CallAsync(0, "Raft/getval", new { key = "key1" })
+        );
+        Assert.Equal(
+            """{"success": true}""",
+            await servers.CallAsync(0, "Raft/setval", new { key = "key1", value = "2" })
+        );
+        Assert.Equal(
+            """{"success": true, "value": "2"}""",
+            await servers.CallAsync(0, "ClientService/GetVal", new { key = "key1" })
+        );
+        Assert.Equal(
+            """{"success": false, "value": "None"}""",
+            await servers.CallAsync(0, "ClientService/GetVal", new { key = "key2" })
+        );
 
         Assert.Equal("{}", await servers.CallAsync(0, "Raft/suspend", new { period = 0.25 }));
-        await Until.TrueAsync("it goes on", async () => await servers.CallAsync(0, "ClientService/Suspend", new { value = 0 }) == "{}");
-        Assert.Equal(["Sleeping for 0.25 seconds", "Command from client: suspend 0", "Sleeping for 0 seconds"], servers[0].Output.TakeLast(3));
+        await Until.TrueAsync("it goes on", async () =>
+            await servers.CallAsync(0, "ClientService/Suspend", new { value = 0 }) == "{}"
+        );
+        Assert.Equal(
+            ["Sleeping for 0.25 seconds", "Command from client: suspend 0", "Sleeping for 0 seconds"],
+            servers[0].Output.TakeLast(3)
+        );
     }
 
     [Fact]
@@ -112,12 +169,44 @@ public sealed class RaftTests
         await using var other = await servers.StartForeignAsync(1);
         await other.LineAsync(line => line == "follows 0");
         Assert.Contains("voted for 0", other.Output);
-        Assert.Equal($$"""{"id": 0, "address": "{{servers.AddressOf(0)}}"}""", await servers.CallAsync(0, "RaftService/GetLeader"));
+        Assert.Equal(
+            $$"""{"id": 0, "address": "{{servers.AddressOf(0)}}"}""",
+            await servers.CallAsync(0, "RaftService/GetLeader")
+        );
 
         var term = servers.StateOf(0).Term + 100;
-        Assert.Equal($$"""{"term": {{term}}, "result": true}""", await servers.CallAsync(0, "RaftService/RequestVote", new { term, id = 2, last_index = 9, last_term = term }));
-        Assert.Equal($$"""{"term": {{term}}, "result": true}""", await servers.CallAsync(0, "RaftService/AppendEntries", new { term, id = 2, prev_index = -1 }));
-        Assert.Contains($"Voted for node 2\nI am a follower. Term: {term}", servers.LinesOf(0), StringComparison.Ordinal);
+        Assert.Equal(
+            $$"""{"term": {{term}}, "result": true}""",
+            await servers.CallAsync(
+                0,
+                "RaftService/RequestVote",
+                new
+                {
+                    term,
+                    id = 2,
+                    last_index = 9,
+                    last_term = term,
+                }
+            )
+        );
+        Assert.Equal(
+            $$"""{"term": {{term}}, "result": true}""",
+            await servers.CallAsync(
+                0,
+                "RaftService/AppendEntries",
+                new
+                {
+                    term,
+                    id = 2,
+                    prev_index = -1,
+                }
+            )
+        );
+        Assert.Contains(
+            $"Voted for node 2\nI am a follower. Term: {term}",
+            servers.LinesOf(0),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -125,8 +214,15 @@ public sealed class RaftTests
     {
         await using var servers = new RaftServers(3, started: 1);
         await servers[0].LineAsync(line => line.StartsWith("I am a follower", StringComparison.Ordinal));
-        Assert.Equal("""{"term": 1000, "result": true}""", await servers.CallAsync(0, "RaftService/AppendEntries", new { term = 1000, id = 1 }));
-        Assert.Contains("\"result\": false", await servers.CallAsync(0, "RaftService/AppendEntries", new { term = 1000, id = 2 }), StringComparison.Ordinal);
+        Assert.Equal(
+            """{"term": 1000, "result": true}""",
+            await servers.CallAsync(0, "RaftService/AppendEntries", new { term = 1000, id = 1 })
+        );
+        Assert.Contains(
+            "\"result\": false",
+            await servers.CallAsync(0, "RaftService/AppendEntries", new { term = 1000, id = 2 }),
+            StringComparison.Ordinal
+        );
         Assert.Empty(servers[0].Errors);
     }
 
@@ -145,7 +241,12 @@ public sealed class RaftTests
             }
 
             await Until.TrueAsync($"{write} is committed", async () =>
-                await servers.CallAsync(random.Next(5), "RaftService/SetVal", new { key = $"{write}", value = $"{write}" }) == """{"success": true}""");
+                await servers.CallAsync(
+                    random.Next(5),
+                    "RaftService/SetVal",
+                    new { key = $"{write}", value = $"{write}" }
+                ) == """{"success": true}"""
+            );
         }
 
         for (var write = 0; write < Writes; write++)
@@ -153,7 +254,9 @@ public sealed class RaftTests
             foreach (var id in servers.Running)
             {
                 await Until.TrueAsync($"{id} has {write}", async () =>
-                    await servers.CallAsync(id, "RaftService/GetVal", new { key = $"{write}" }) == $$"""{"success": true, "value": "{{write}}"}""");
+                    await servers.CallAsync(id, "RaftService/GetVal", new { key = $"{write}" })
+                    == $$"""{"success": true, "value": "{{write}}"}"""
+                );
             }
         }
     }
@@ -162,10 +265,17 @@ public sealed class RaftTests
     [InlineData(1, "config.conf has no server 7", "7")]
     [InlineData(1, "missing.conf", "0", "--config", "missing.conf")]
     [InlineData(2, "'first'", "first")]
-    public async Task A_wrong_call_is_one_line_that_says_what_is_wrong(int exitCode, string words, params string[] arguments)
+    public async Task A_wrong_call_is_one_line_that_says_what_is_wrong(
+        int exitCode,
+        string words,
+        params string[] arguments
+    )
     {
         await using var servers = new RaftServers(1, started: 0);
-        (await RunningProgram.RunOrdoAsync(servers.Folder, ["classic", "raft", .. arguments])).SaysOnly(exitCode, words);
+        (await RunningProgram.RunOrdoAsync(servers.Folder, ["classic", "raft", .. arguments])).SaysOnly(
+            exitCode,
+            words
+        );
     }
 
     [Fact]
@@ -173,7 +283,11 @@ public sealed class RaftTests
     {
         await using var servers = new RaftServers(1, started: 0);
         var client = await RunningProgram.RunAsync(
-            servers.Folder, Repository.Ordo, ["classic", "raft", "client"], input: $"getleader\n\nconnect here\nconnect {servers.AddressOf(0)}\ngetval a\nput\nquit\ngetleader\n");
+            servers.Folder,
+            Repository.Ordo,
+            ["classic", "raft", "client"],
+            input: $"getleader\n\nconnect here\nconnect {servers.AddressOf(0)}\ngetval a\nput\nquit\ngetleader\n"
+        );
         string[] expected =
         [
             "The client starts",
@@ -186,7 +300,10 @@ public sealed class RaftTests
         Assert.Equal(expected, client.Succeeded());
     }
 
-    private static async Task<(int Leader, int Follower)> ConnectToFollowerAsync(RaftServers servers, RunningProgram client)
+    private static async Task<(int Leader, int Follower)> ConnectToFollowerAsync(
+        RaftServers servers,
+        RunningProgram client
+    )
     {
         var (leader, _) = await servers.LeaderAsync();
         var follower = servers.Running.Single(id => id != leader);
@@ -194,7 +311,8 @@ public sealed class RaftTests
         return (leader, follower);
     }
 
-    private static Task ConnectAsync(RaftServers servers, RunningProgram client, int id) => client.TypeAsync($"connect {servers.AddressOf(id).Replace(':', ' ')}");
+    private static Task ConnectAsync(RaftServers servers, RunningProgram client, int id) =>
+        client.TypeAsync($"connect {servers.AddressOf(id).Replace(':', ' ')}");
 
     /// <summary>Types a line into our client, and gives what it prints behind its prompts.</summary>
     private static async Task<string> AskAsync(RunningProgram client, string line)

@@ -4,7 +4,9 @@ using Ordo.Machine;
 
 namespace Ordo.Classics.Tests.Raft;
 
-/// <summary>Servers without ports in a time of their own: calls and answers take 1 to 20 ms each, and one of fifty is lost.</summary>
+/// <summary>
+/// Servers without ports in a time of their own: calls and answers take 1 to 20 ms each, and one of fifty is lost.
+/// </summary>
 internal sealed class SimulatedServers
 {
     private readonly RaftConfig _config;
@@ -17,8 +19,14 @@ internal sealed class SimulatedServers
     public SimulatedServers(int count, ulong seed)
     {
         _random = new SeededRandom(seed);
-        _config = RaftConfig.Parse(Enumerable.Range(0, count).Select(id => $"{id} 127.0.0.1 {50_000 + id}"), "config.conf");
-        _servers = [.. _config.Members.Select(member => new NodeMachine(_config, member, _ => { }, _random.NextBits(), _now))];
+        _config = RaftConfig.Parse(
+            Enumerable.Range(0, count).Select(id => $"{id} 127.0.0.1 {50_000 + id}"),
+            "config.conf"
+        );
+        _servers =
+        [
+            .. _config.Members.Select(member => new NodeMachine(_config, member, _ => { }, _random.NextBits(), _now)),
+        ];
     }
 
     /// <summary>The server that hears nobody and is not heard.</summary>
@@ -77,7 +85,10 @@ internal sealed class SimulatedServers
     {
         if (!_random.Chance(0.02))
         {
-            _arriving.Enqueue(() => (CutOff == from || CutOff == to ? () => { } : arrives)(), _now.Microseconds + _random.Between(1_000, 20_000));
+            _arriving.Enqueue(
+                () => (CutOff == from || CutOff == to ? () => { } : arrives)(),
+                _now.Microseconds + _random.Between(1_000, 20_000)
+            );
         }
     }
 }

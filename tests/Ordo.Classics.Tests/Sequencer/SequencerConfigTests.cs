@@ -17,10 +17,21 @@ public sealed class SequencerConfigTests
     [Theory]
     [InlineData("6000", "7000", null, "config.py has no line 'process_count = …'.")]
     [InlineData("6000", "many", "48", "config.py: start_port is 'many'; allowed: 1 to 65535.")]
-    [InlineData("7003", "7000", "4", "4 servers listen on the ports from 7000 to 7003, which must end at 65535 and leave out the sequencer's, 7003.")]
+    [InlineData(
+        "7003",
+        "7000",
+        "4",
+        "4 servers listen on the ports from 7000 to 7003, which must end at 65535 and leave out the sequencer's, 7003."
+    )]
     public void What_is_wrong_is_one_line(string port, string start, string? servers, string message)
     {
-        string[] lines = ["HOST = 'localhost'", $"sequencer_port = {port}", $"start_port = {start}", servers is null ? "" : $"process_count = {servers}"];
+        string[] lines =
+        [
+            "HOST = 'localhost'",
+            $"sequencer_port = {port}",
+            $"start_port = {start}",
+            servers is null ? "" : $"process_count = {servers}",
+        ];
         Assert.Equal(message, Assert.Throws<CommandException>(() => SequencerConfig.Parse(lines, "config.py")).Message);
     }
 }

@@ -19,7 +19,10 @@ public sealed class SequencerTests : IDisposable
         foreach (var server in Enumerable.Range(_port + 1, 3))
         {
             var start = $"{server} Server is sending the id b'";
-            Assert.Equal(Enumerable.Range(1, 1000).Select(id => $"{start}{id}'"), sequencer.Output.Where(line => line.StartsWith(start, StringComparison.Ordinal)));
+            Assert.Equal(
+                Enumerable.Range(1, 1000).Select(id => $"{start}{id}'"),
+                sequencer.Output.Where(line => line.StartsWith(start, StringComparison.Ordinal))
+            );
         }
     }
 
@@ -30,15 +33,26 @@ public sealed class SequencerTests : IDisposable
         var killed = $"127.0.0.1:{_port + 3}";
         var asking = AskAsync(600, atOnce: 50);
         await sequencer.LineAsync(line => line.EndsWith("Server is sending the id b'100'", StringComparison.Ordinal));
-        Signals.KillProcess(Signals.DescendantsOf(sequencer.Id).Single(child => Signals.CommandOf(child).Contains($" server {killed} ", StringComparison.Ordinal)));
+        Signals.KillProcess(
+            Signals
+                .DescendantsOf(sequencer.Id)
+                .Single(child => Signals.CommandOf(child).Contains($" server {killed} ", StringComparison.Ordinal))
+        );
         Assert.Equal(Enumerable.Range(1, 600), (await asking).Order());
 
-        var again = await sequencer.ErrorAsync(line => line.Contains("this starts it again: ", StringComparison.Ordinal));
-        await using var returned = RunningProgram.Shell(_folder.Path, "exec " + again[(again.IndexOf("again: ", StringComparison.Ordinal) + "again: ".Length)..]);
+        var again = await sequencer.ErrorAsync(line =>
+            line.Contains("this starts it again: ", StringComparison.Ordinal)
+        );
+        await using var returned = RunningProgram.Shell(
+            _folder.Path,
+            "exec " + again[(again.IndexOf("again: ", StringComparison.Ordinal) + "again: ".Length)..]
+        );
         await Until.TrueAsync("it delivers again", async () =>
         {
             await AskAsync(1, atOnce: 1);
-            return returned.Output.Any(line => line.StartsWith("Sequencer is sending request", StringComparison.Ordinal));
+            return returned.Output.Any(line =>
+                line.StartsWith("Sequencer is sending request", StringComparison.Ordinal)
+            );
         });
     }
 
@@ -79,17 +93,44 @@ public sealed class SequencerTests : IDisposable
     {
         await using var sequencer = await StartAsync(servers: 1);
         var client = await RunningProgram.RunAsync(
-            _folder.Path, Repository.Ordo, ["classic", "sequencer", "client", "--sequencer", $"127.0.0.1:{_port}"], input: "get\nput\n\nget\nquit\nget\n");
+            _folder.Path,
+            Repository.Ordo,
+            ["classic", "sequencer", "client", "--sequencer", $"127.0.0.1:{_port}"],
+            input: "get\nput\n\nget\nquit\nget\n"
+        );
         const string Prompt = "Type 'get' to trigger get_id() or 'quit' to exit: ";
-        Assert.Equal([$"{Prompt}Received id: 1", $"{Prompt}{Prompt}{Prompt}Received id: 2", Prompt], client.Succeeded());
+        Assert.Equal(
+            [$"{Prompt}Received id: 1", $"{Prompt}{Prompt}{Prompt}Received id: 2", Prompt],
+            client.Succeeded()
+        );
     }
 
     [Fact]
     public async Task A_second_start_over_the_same_data_and_a_cluster_that_is_not_there_are_one_line_each()
     {
         await using var sequencer = await StartAsync(servers: 1);
-        (await RunningProgram.RunOrdoAsync(_folder.Path, "classic", "sequencer", "--config", "config.py", "--servers", "1")).SaysOnly(1, "is in use by another member or process");
-        (await RunningProgram.RunOrdoAsync(_folder.Path, "classic", "sequencer", "--config", "config.py", "--server", "127.0.0.1:1")).SaysOnly(1, "no member of a cluster answers at 127.0.0.1:1");
+        (
+            await RunningProgram.RunOrdoAsync(
+                _folder.Path,
+                "classic",
+                "sequencer",
+                "--config",
+                "config.py",
+                "--servers",
+                "1"
+            )
+        ).SaysOnly(1, "is in use by another member or process");
+        (
+            await RunningProgram.RunOrdoAsync(
+                _folder.Path,
+                "classic",
+                "sequencer",
+                "--config",
+                "config.py",
+                "--server",
+                "127.0.0.1:1"
+            )
+        ).SaysOnly(1, "no member of a cluster answers at 127.0.0.1:1");
     }
 
     [Theory]
@@ -98,22 +139,39 @@ public sealed class SequencerTests : IDisposable
     [InlineData("'start'", "start")]
     public async Task A_wrong_call_is_one_line_that_says_what_is_wrong(string words, params string[] arguments)
     {
-        (await RunningProgram.RunOrdoAsync(_folder.Path, ["classic", "sequencer", .. arguments])).SaysOnly(2, words, "ordo classic sequencer --help");
+        (await RunningProgram.RunOrdoAsync(_folder.Path, ["classic", "sequencer", .. arguments])).SaysOnly(
+            2,
+            words,
+            "ordo classic sequencer --help"
+        );
     }
 
     public void Dispose() => _folder.Dispose();
 
     private async Task<RunningProgram> StartAsync(int servers, params string[] options)
     {
-        File.WriteAllText(_folder["config.py"], $"HOST = \"127.0.0.1\"\nsequencer_port = {_port}\nstart_port = {_port + 1}\nprocess_count = 48\n");
-        var sequencer = RunningProgram.Ordo(_folder.Path, ["classic", "sequencer", "--config", "config.py", "--servers", $"{servers}", .. options]);
+        File.WriteAllText(
+            _folder["config.py"],
+            $"HOST = \"127.0.0.1\"\nsequencer_port = {_port}\nstart_port = {_port + 1}\nprocess_count = 48\n"
+        );
+        var sequencer = RunningProgram.Ordo(
+            _folder.Path,
+            ["classic", "sequencer", "--config", "config.py", "--servers", $"{servers}", .. options]
+        );
         await sequencer.LineAsync(line => line == "Sequencer is now accepting connections...");
         return sequencer;
     }
 
     private async Task<IReadOnlyList<int>> AskAsync(int connections, int atOnce, string says = "get")
     {
-        await using var clients = Python.Start("Sequencer/sequencer_clients.py", [], $"{_port}", $"{connections}", $"{atOnce}", says);
+        await using var clients = Python.Start(
+            "Sequencer/sequencer_clients.py",
+            [],
+            $"{_port}",
+            $"{connections}",
+            $"{atOnce}",
+            says
+        );
         Assert.Equal(0, await clients.ExitAsync());
         return [.. clients.Output.Select(id => int.Parse(id, CultureInfo.InvariantCulture))];
     }

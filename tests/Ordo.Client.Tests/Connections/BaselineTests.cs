@@ -49,17 +49,27 @@ public sealed class BaselineTests
         for (var round = 0; round < 50; round++)
         {
             using var cancel = new CancellationTokenSource();
-            Task[] calls = [orders.GetAsync(cancellationToken: cancel.Token), orders.RemoveAsync(cancel.Token), ListAsync(world.Client, cancel.Token), orders.CreateAsync(cancellationToken: cancel.Token)];
+            Task[] calls =
+            [
+                orders.GetAsync(cancellationToken: cancel.Token),
+                orders.RemoveAsync(cancel.Token),
+                ListAsync(world.Client, cancel.Token),
+                orders.CreateAsync(cancellationToken: cancel.Token),
+            ];
             await cancel.CancelAsync();
             foreach (var call in calls)
             {
-                await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                await call.ConfigureAwait(
+                    ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+                );
             }
 
             Assert.All([calls[0], calls[2]], call => Assert.True(call.IsCanceled));
         }
 
-        await Wait.UntilAsync(() => IsIdle(world.Client) && (member.OpenStreams, member.OpenCalls, member.OpenConnections) == (0, 0, 1));
+        await Wait.UntilAsync(() =>
+            IsIdle(world.Client) && (member.OpenStreams, member.OpenCalls, member.OpenConnections) == (0, 0, 1)
+        );
         Assert.Equal(1, member.Connections);
     }
 
@@ -69,7 +79,13 @@ public sealed class BaselineTests
         await using var world = await World.StartAsync(members: 2, timeout: World.Short);
         Array.ForEach([.. world.Members], member => member.StopAsync().GetAwaiter().GetResult());
         var orders = world.Client.Sequence("orders");
-        Task[] calls = [orders.NextAsync().AsTask(), orders.GetAsync(), orders.CreateAsync(), world.Client.DescribeClusterAsync(TestContext.Current.CancellationToken)];
+        Task[] calls =
+        [
+            orders.NextAsync().AsTask(),
+            orders.GetAsync(),
+            orders.CreateAsync(),
+            world.Client.DescribeClusterAsync(TestContext.Current.CancellationToken),
+        ];
         foreach (var call in calls)
         {
             await Assert.ThrowsAsync<OrdoNotDoneException>(() => call);
@@ -113,11 +129,17 @@ public sealed class BaselineTests
             var failures = 0;
             foreach (var member in world.Members)
             {
-                member.Treat = item => item.Number % 5 == 0 && Interlocked.Increment(ref failures) <= 2 ? Treatment.DoAndBreak : Treatment.Do;
+                member.Treat = item =>
+                    item.Number % 5 == 0 && Interlocked.Increment(ref failures) <= 2
+                        ? Treatment.DoAndBreak
+                        : Treatment.Do;
             }
 
             using var cancel = new CancellationTokenSource();
-            var calls = Enumerable.Range(0, 20).Select(i => orders.NextAsync(i % 3 == 0 ? cancel.Token : CancellationToken.None).AsTask()).ToList();
+            var calls = Enumerable
+                .Range(0, 20)
+                .Select(i => orders.NextAsync(i % 3 == 0 ? cancel.Token : CancellationToken.None).AsTask())
+                .ToList();
             await cancel.CancelAsync();
             await Task.WhenAll(calls).ContinueWith(static all => _ = all.Exception, TaskScheduler.Default);
         }

@@ -10,7 +10,11 @@ public sealed class MemberBookTests
     [Fact]
     public void Clients_spread_over_the_members()
     {
-        var counts = Enumerable.Range(0, 3000).Select(seed => Book(new Random(seed)).Choose(TimeSpan.Zero)!.Value.Address.Port).CountBy(port => port).ToList();
+        var counts = Enumerable
+            .Range(0, 3000)
+            .Select(seed => Book(new Random(seed)).Choose(TimeSpan.Zero)!.Value.Address.Port)
+            .CountBy(port => port)
+            .ToList();
         Assert.Equal(3, counts.Count);
         Assert.All(counts, count => Assert.InRange(count.Value, 800, 1200));
     }
@@ -58,18 +62,23 @@ public sealed class MemberBookTests
     [Fact]
     public void Clients_that_lost_the_same_member_do_not_come_to_the_others_together()
     {
-        var waits = Enumerable.Range(0, 500).Select(seed =>
-        {
-            var book = Book(new Random(seed));
-            Assert.Equal(TimeSpan.Zero, book.Choose(TimeSpan.Zero)!.Value.Wait); // At the start nobody waits.
-            book.Lost(book.Addresses.First(), TimeSpan.FromSeconds(5));
-            var (address, wait) = book.Choose(TimeSpan.FromSeconds(5))!.Value;
-            Assert.NotEqual(book.Addresses.First(), address);
-            Assert.Equal(TimeSpan.Zero, book.Choose(TimeSpan.FromSeconds(6))!.Value.Wait);
-            return wait.TotalMilliseconds;
-        }).ToList();
+        var waits = Enumerable
+            .Range(0, 500)
+            .Select(seed =>
+            {
+                var book = Book(new Random(seed));
+                Assert.Equal(TimeSpan.Zero, book.Choose(TimeSpan.Zero)!.Value.Wait); // At the start nobody waits.
+                book.Lost(book.Addresses.First(), TimeSpan.FromSeconds(5));
+                var (address, wait) = book.Choose(TimeSpan.FromSeconds(5))!.Value;
+                Assert.NotEqual(book.Addresses.First(), address);
+                Assert.Equal(TimeSpan.Zero, book.Choose(TimeSpan.FromSeconds(6))!.Value.Wait);
+                return wait.TotalMilliseconds;
+            })
+            .ToList();
         Assert.All(waits, wait => Assert.InRange(wait, 0, 20));
-        Assert.All(Enumerable.Range(0, 4), quarter => Assert.InRange(waits.Count(wait => (int)(wait / 5.001) == quarter), 80, 170));
+        Assert.All(Enumerable.Range(0, 4), quarter =>
+            Assert.InRange(waits.Count(wait => (int)(wait / 5.001) == quarter), 80, 170)
+        );
     }
 
     [Fact]
@@ -124,11 +133,16 @@ public sealed class MemberBookTests
         var book = new MemberBook(random, MaxBackoff);
         var address = new Uri("http://a:1");
         book.Add(address);
-        return [.. Enumerable.Range(0, failures).Select(_ =>
-        {
-            book.Failed(address, TimeSpan.Zero);
-            return book.Choose(TimeSpan.Zero)!.Value.Wait.TotalMilliseconds;
-        })];
+        return
+        [
+            .. Enumerable
+                .Range(0, failures)
+                .Select(_ =>
+                {
+                    book.Failed(address, TimeSpan.Zero);
+                    return book.Choose(TimeSpan.Zero)!.Value.Wait.TotalMilliseconds;
+                }),
+        ];
     }
 
     private static void Fail(MemberBook book, Uri address, int times)

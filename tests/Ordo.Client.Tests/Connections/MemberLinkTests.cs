@@ -13,7 +13,9 @@ public sealed class MemberLinkTests
     {
         var channel = Channel();
         channel.Dispose();
-        var call = await Assert.ThrowsAsync<CallException>(() => channel.CallAsync(Calls.Describe, new DescribeRequest(), TimeSpan.FromSeconds(1), CancellationToken.None));
+        var call = await Assert.ThrowsAsync<CallException>(() =>
+            channel.CallAsync(Calls.Describe, new DescribeRequest(), TimeSpan.FromSeconds(1), CancellationToken.None)
+        );
         Assert.Equal((StatusCode.Unavailable, false), (call.Code, call.WasSent));
         var stream = Assert.Throws<CallException>(() => channel.OpenStream(CancellationToken.None));
         Assert.Equal((StatusCode.Unavailable, false), (stream.Code, stream.WasSent));
@@ -23,7 +25,9 @@ public sealed class MemberLinkTests
     public async Task A_call_without_a_connection_was_not_sent()
     {
         using var channel = Channel();
-        var call = await Assert.ThrowsAsync<CallException>(() => channel.CallAsync(Calls.Describe, new DescribeRequest(), TimeSpan.FromSeconds(30), CancellationToken.None));
+        var call = await Assert.ThrowsAsync<CallException>(() =>
+            channel.CallAsync(Calls.Describe, new DescribeRequest(), TimeSpan.FromSeconds(30), CancellationToken.None)
+        );
         Assert.Equal((StatusCode.Unavailable, false), (call.Code, call.WasSent));
     }
 
@@ -33,7 +37,10 @@ public sealed class MemberLinkTests
     public async Task A_call_that_a_member_holds_was_sent(bool isCancelled)
     {
         await using var member = await FakeMember.StartAsync(new FakeCluster());
-        using var channel = new MemberChannel(new Uri($"http://{member.Address}"), ClientSettings.Of(new OrdoClientOptions(), TimeProvider.System, Random.Shared));
+        using var channel = new MemberChannel(
+            new Uri($"http://{member.Address}"),
+            ClientSettings.Of(new OrdoClientOptions(), TimeProvider.System, Random.Shared)
+        );
         using var cancel = new CancellationTokenSource();
         member.Hold = _ => new TaskCompletionSource().Task;
         member.SawCall = _ =>
@@ -48,7 +55,9 @@ public sealed class MemberLinkTests
             }
         };
         var call = channel.CallAsync(Calls.Describe, new DescribeRequest(), TimeSpan.FromMinutes(1), cancel.Token);
-        var failure = isCancelled ? (await Assert.ThrowsAsync<OperationCanceledException>(() => call)).InnerException : await Assert.ThrowsAsync<CallException>(() => call);
+        var failure = isCancelled
+            ? (await Assert.ThrowsAsync<OperationCanceledException>(() => call)).InnerException
+            : await Assert.ThrowsAsync<CallException>(() => call);
         Assert.True(Assert.IsType<CallException>(failure).WasSent);
     }
 
@@ -73,7 +82,8 @@ public sealed class MemberLinkTests
     {
         await using var world = await World.StartAsync();
         var member = world.Members[0];
-        member.FailCall = method => method == "OpenSession" ? FakeCluster.Failure(StatusCode.ResourceExhausted, "sessions-full") : null;
+        member.FailCall = method =>
+            method == "OpenSession" ? FakeCluster.Failure(StatusCode.ResourceExhausted, "sessions-full") : null;
         var orders = world.Client.Sequence("orders");
         for (var i = 0; i < 3; i++)
         {
@@ -110,7 +120,10 @@ public sealed class MemberLinkTests
         var holds = 0;
         foreach (var member in world.Members)
         {
-            member.Hold = method => method == "Get" && Interlocked.Increment(ref holds) == 1 ? new TaskCompletionSource().Task : Task.CompletedTask;
+            member.Hold = method =>
+                method == "Get" && Interlocked.Increment(ref holds) == 1
+                    ? new TaskCompletionSource().Task
+                    : Task.CompletedTask;
         }
 
         Assert.Equal(1, (await orders.GetAsync())!.Last);
@@ -123,7 +136,8 @@ public sealed class MemberLinkTests
         await using var world = await World.StartAsync(members: 2, timeout: World.Short);
         foreach (var member in world.Members)
         {
-            member.FailCall = method => method == "Describe" ? null : new RpcException(new Status(StatusCode.Internal, "Broken by the test."));
+            member.FailCall = method =>
+                method == "Describe" ? null : new RpcException(new Status(StatusCode.Internal, "Broken by the test."));
         }
 
         var call = world.Client.Sequence("orders").NextAsync().AsTask();
@@ -133,7 +147,8 @@ public sealed class MemberLinkTests
 
     private static readonly Uri Nobody = new("http://127.0.0.1:1");
 
-    private static MemberChannel Channel() => new(Nobody, ClientSettings.Of(new OrdoClientOptions(), TimeProvider.System, Random.Shared));
+    private static MemberChannel Channel() =>
+        new(Nobody, ClientSettings.Of(new OrdoClientOptions(), TimeProvider.System, Random.Shared));
 
     private static TimeSpan At(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 }

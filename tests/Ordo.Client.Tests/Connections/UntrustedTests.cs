@@ -2,7 +2,10 @@ using Ordo.Client.Tests.Members;
 
 namespace Ordo.Client.Tests.Connections;
 
-/// <summary>Members that cannot be spoken to in TLS are no fault that passes: a caller hears of it at once, and the next one tries again.</summary>
+/// <summary>
+/// Members that cannot be spoken to in TLS are no fault that passes: a caller hears of it at once, and the next one
+/// tries again.
+/// </summary>
 public sealed class UntrustedTests
 {
     [Fact]
@@ -11,9 +14,23 @@ public sealed class UntrustedTests
         await using var one = await FakeMember.StartAsync(new FakeCluster());
         await using var two = await FakeMember.StartAsync(new FakeCluster());
         await using var client = World.ClientOf(Secure(one, two));
-        Assert.StartsWith("No member is trusted: ", (await Assert.ThrowsAsync<OrdoNotDoneException>(async () => await client.Sequence("orders").NextAsync())).Message, StringComparison.Ordinal);
-        Assert.StartsWith("No member is trusted: ", (await Assert.ThrowsAsync<OrdoNotDoneException>(() => client.Sequence("orders").GetAsync())).Message, StringComparison.Ordinal);
-        Assert.StartsWith("No member is trusted: ", (await Assert.ThrowsAsync<OrdoNotDoneException>(() => client.Sequence("orders").RemoveAsync())).Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "No member is trusted: ",
+            (
+                await Assert.ThrowsAsync<OrdoNotDoneException>(async () => await client.Sequence("orders").NextAsync())
+            ).Message,
+            StringComparison.Ordinal
+        );
+        Assert.StartsWith(
+            "No member is trusted: ",
+            (await Assert.ThrowsAsync<OrdoNotDoneException>(() => client.Sequence("orders").GetAsync())).Message,
+            StringComparison.Ordinal
+        );
+        Assert.StartsWith(
+            "No member is trusted: ",
+            (await Assert.ThrowsAsync<OrdoNotDoneException>(() => client.Sequence("orders").RemoveAsync())).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

@@ -12,11 +12,20 @@ public sealed class WrongClusterTests
         await using var member = await FakeMember.StartAsync(one);
         await using var stranger = await FakeMember.StartAsync(other);
         await using var client = World.ClientOf(World.Options(members: [member, stranger]));
-        var refused = await Assert.ThrowsAsync<OrdoRefusedException>(async () => await client.Sequence("orders").NextAsync());
+        var refused = await Assert.ThrowsAsync<OrdoRefusedException>(async () =>
+            await client.Sequence("orders").NextAsync()
+        );
         Assert.Equal(OrdoRefusal.WrongCluster, refused.Refusal);
         Assert.Contains(one.Id.ToString(), refused.Message, StringComparison.Ordinal);
         Assert.Contains(other.Id.ToString(), refused.Message, StringComparison.Ordinal);
-        Assert.Equal(OrdoRefusal.WrongCluster, (await Assert.ThrowsAsync<OrdoRefusedException>(() => client.DescribeClusterAsync(TestContext.Current.CancellationToken))).Refusal);
+        Assert.Equal(
+            OrdoRefusal.WrongCluster,
+            (
+                await Assert.ThrowsAsync<OrdoRefusedException>(() =>
+                    client.DescribeClusterAsync(TestContext.Current.CancellationToken)
+                )
+            ).Refusal
+        );
         Assert.Equal((0, 0), (one.Given("orders"), other.Given("orders")));
     }
 
@@ -40,11 +49,15 @@ public sealed class WrongClusterTests
         Assert.Equal(1, await client.Sequence("orders").NextAsync());
         await member.StopAsync();
         await using var stranger = await FakeMember.StartAsync(other, port: member.Port);
-        var failure = await Assert.ThrowsAnyAsync<OrdoException>(async () => await client.Sequence("orders").NextAsync());
+        var failure = await Assert.ThrowsAnyAsync<OrdoException>(async () =>
+            await client.Sequence("orders").NextAsync()
+        );
         if (failure is OrdoUnknownException)
         {
             // The request left before the end of the connection was seen. The next one cannot.
-            failure = await Assert.ThrowsAnyAsync<OrdoException>(async () => await client.Sequence("orders").NextAsync());
+            failure = await Assert.ThrowsAnyAsync<OrdoException>(async () =>
+                await client.Sequence("orders").NextAsync()
+            );
         }
 
         Assert.Equal(OrdoRefusal.WrongCluster, Assert.IsType<OrdoRefusedException>(failure).Refusal);
@@ -55,7 +68,9 @@ public sealed class WrongClusterTests
     public async Task The_same_member_listed_under_two_names_is_one()
     {
         await using var member = await FakeMember.StartAsync(new FakeCluster());
-        await using var client = World.ClientOf(new OrdoClientOptions { Endpoints = [$"localhost:{member.Port}", member.Address], Timeout = World.Long });
+        await using var client = World.ClientOf(
+            new OrdoClientOptions { Endpoints = [$"localhost:{member.Port}", member.Address], Timeout = World.Long }
+        );
         Assert.Equal(1, await client.Sequence("orders").NextAsync());
     }
 
@@ -68,7 +83,9 @@ public sealed class WrongClusterTests
         Assert.Null(await client.Sequence("orders").GetAsync());
         await member.StopAsync();
         await using var stranger = await FakeMember.StartAsync(other, port: member.Port);
-        var refused = await Assert.ThrowsAsync<OrdoRefusedException>(async () => await client.Sequence("orders").NextAsync());
+        var refused = await Assert.ThrowsAsync<OrdoRefusedException>(async () =>
+            await client.Sequence("orders").NextAsync()
+        );
         Assert.Equal(OrdoRefusal.WrongCluster, refused.Refusal);
         refused = await Assert.ThrowsAsync<OrdoRefusedException>(() => client.Sequence("orders").GetAsync());
         Assert.Equal(OrdoRefusal.WrongCluster, refused.Refusal);

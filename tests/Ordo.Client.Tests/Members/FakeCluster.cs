@@ -6,8 +6,8 @@ using Ordo.Protocol.V1;
 namespace Ordo.Client.Tests.Members;
 
 /// <summary>
-/// What a cluster does, in a few lines: sequences, and sessions that do each number once. The members of a test share it, so that the ids it gave are the truth that a client is
-/// held against.
+/// What a cluster does, in a few lines: sequences, and sessions that do each number once. The members of a test share
+/// it, so that the ids it gave are the truth that a client is held against.
 /// </summary>
 internal sealed class FakeCluster
 {
@@ -65,7 +65,9 @@ internal sealed class FakeCluster
     {
         lock (_lock)
         {
-            return _sequences.TryGetValue(name, out var sequence) ? ((sequence.Last - sequence.Start) / sequence.Step) + 1 : 0;
+            return _sequences.TryGetValue(name, out var sequence)
+                ? ((sequence.Last - sequence.Start) / sequence.Step) + 1
+                : 0;
         }
     }
 
@@ -79,7 +81,10 @@ internal sealed class FakeCluster
                 return Problem(item, StatusCode.FailedPrecondition, "session-unknown");
             }
 
-            Assert.True(item.Number >= lowest && item.Number - lowest < 1024, $"The number {item.Number} is outside the window from {lowest} on.");
+            Assert.True(
+                item.Number >= lowest && item.Number - lowest < 1024,
+                $"The number {item.Number} is outside the window from {lowest} on."
+            );
             if (answers.TryGetValue(item.Number, out var known))
             {
                 return known;
@@ -91,10 +96,23 @@ internal sealed class FakeCluster
                 return answers[item.Number] = Problem(item, StatusCode.NotFound, "unknown-sequence");
             }
 
-            sequence ??= _sequences[item.Name] = new Sequence { Name = item.Name, Start = 1, Step = 1, Last = 0, KeyRetentionMs = 86_400_000 };
+            sequence ??= _sequences[item.Name] = new Sequence
+            {
+                Name = item.Name,
+                Start = 1,
+                Step = 1,
+                Last = 0,
+                KeyRetentionMs = 86_400_000,
+            };
             var first = sequence.Last + sequence.Step;
             sequence.Last += Math.Max(item.Count, 1) * sequence.Step;
-            return answers[item.Number] = new NextItemReply { Number = item.Number, First = first, Last = sequence.Last, Step = sequence.Step };
+            return answers[item.Number] = new NextItemReply
+            {
+                Number = item.Number,
+                First = first,
+                Last = sequence.Last,
+                Step = sequence.Step,
+            };
         }
     }
 
@@ -122,7 +140,14 @@ internal sealed class FakeCluster
     }
 
     public Sequence Create(CreateRequest request) =>
-        _sequences[request.Name] = new Sequence { Name = request.Name, Start = request.Start, Step = request.Step, Last = request.Start - request.Step, KeyRetentionMs = request.KeyRetentionMs };
+        _sequences[request.Name] = new Sequence
+        {
+            Name = request.Name,
+            Start = request.Start,
+            Step = request.Step,
+            Last = request.Start - request.Step,
+            KeyRetentionMs = request.KeyRetentionMs,
+        };
 
     public Sequence? SetKeyRetention(SetKeyRetentionRequest request)
     {
@@ -140,13 +165,28 @@ internal sealed class FakeCluster
     {
         lock (_lock)
         {
-            return [.. _sequences.Values.Where(each => string.CompareOrdinal(each.Name, after) > 0).OrderBy(each => each.Name, StringComparer.Ordinal).Take(1000)];
+            return
+            [
+                .. _sequences
+                    .Values.Where(each => string.CompareOrdinal(each.Name, after) > 0)
+                    .OrderBy(each => each.Name, StringComparer.Ordinal)
+                    .Take(1000),
+            ];
         }
     }
 
     public static NextItemReply Problem(NextItem item, StatusCode code, string reason) =>
-        new() { Number = item.Number, Code = (int)code, Detail = $"Said by the test: {reason}.", Reason = reason };
+        new()
+        {
+            Number = item.Number,
+            Code = (int)code,
+            Detail = $"Said by the test: {reason}.",
+            Reason = reason,
+        };
 
     public static RpcException Failure(StatusCode code, string reason) =>
-        new(new Status(code, string.Create(CultureInfo.InvariantCulture, $"Said by the test: {reason}.")), new Metadata { { "ordo-reason", reason } });
+        new(
+            new Status(code, string.Create(CultureInfo.InvariantCulture, $"Said by the test: {reason}.")),
+            new Metadata { { "ordo-reason", reason } }
+        );
 }

@@ -62,7 +62,9 @@ internal sealed class FakeMember : IAsyncDisposable
     /// <summary>Fails calls with one answer; null does them.</summary>
     public Func<string, RpcException?> FailCall { get; set; } = _ => null;
 
-    /// <summary>Answers an item in the test's own words, after it was treated; null for those of the treatment.</summary>
+    /// <summary>
+    /// Answers an item in the test's own words, after it was treated; null for those of the treatment.
+    /// </summary>
     public Func<NextItem, NextItemReply?> Word { get; set; } = _ => null;
 
     /// <summary>Lets calls wait, except for streams.</summary>
@@ -92,20 +94,21 @@ internal sealed class FakeMember : IAsyncDisposable
     /// <summary>Calls that are under way, except for streams.</summary>
     public int OpenCalls => Volatile.Read(ref _calls);
 
-    public static Task<FakeMember> StartAsync(FakeCluster cluster, int id = 1, int? port = null) => TestSetup.RetryAsync(async () =>
-    {
-        var member = new FakeMember(cluster, id) { Port = port ?? FreePorts.Tcp() };
-        try
+    public static Task<FakeMember> StartAsync(FakeCluster cluster, int id = 1, int? port = null) =>
+        TestSetup.RetryAsync(async () =>
         {
-            await member.ListenAsync();
-            cluster.Members.Add(member);
-            return member;
-        }
-        catch (IOException failure) when (failure.InnerException is AddressInUseException)
-        {
-            throw new TestSetupException(failure.Message, failure);
-        }
-    });
+            var member = new FakeMember(cluster, id) { Port = port ?? FreePorts.Tcp() };
+            try
+            {
+                await member.ListenAsync();
+                cluster.Members.Add(member);
+                return member;
+            }
+            catch (IOException failure) when (failure.InnerException is AddressInUseException)
+            {
+                throw new TestSetupException(failure.Message, failure);
+            }
+        });
 
     /// <summary>Listens, for the first time or again.</summary>
     public async Task ListenAsync()
@@ -113,16 +116,18 @@ internal sealed class FakeMember : IAsyncDisposable
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, Port, listen =>
-        {
-            listen.Protocols = HttpProtocols.Http2;
-            listen.Use(next => async connection =>
             {
-                Interlocked.Increment(ref _connections);
-                _open.TryAdd(connection.ConnectionId, connection);
-                await next(connection);
-                _open.TryRemove(connection.ConnectionId, out _);
-            });
-        }));
+                listen.Protocols = HttpProtocols.Http2;
+                listen.Use(next =>
+                    async connection =>
+                    {
+                        Interlocked.Increment(ref _connections);
+                        _open.TryAdd(connection.ConnectionId, connection);
+                        await next(connection);
+                        _open.TryRemove(connection.ConnectionId, out _);
+                    }
+                );
+            }));
         builder.Services.AddSingleton(new ClusterFace(this)).AddSingleton(new SequencesFace(this)).AddGrpc();
         var app = builder.Build();
         app.MapGrpcService<ClusterFace>();
@@ -179,20 +184,32 @@ internal sealed class FakeMember : IAsyncDisposable
         }
     }
 
-    private DescribeReply Describe() => new()
-    {
-        AnsweredBy = (uint)_id,
-        Leader = 1,
-        Term = 7,
-        ClusterId = _cluster.IsFormed ? _cluster.Id.ToString() : "",
-        Members =
+    private DescribeReply Describe() =>
+        new()
         {
-            _cluster.Members.Where(member => TellsMembers || member == this)
-                .Select(member => new Member { Id = (uint)member._id, Role = member._id == 1 ? "leader" : "follower", Voter = true, Address = member.Address }),
-        },
-    };
+            AnsweredBy = (uint)_id,
+            Leader = 1,
+            Term = 7,
+            ClusterId = _cluster.IsFormed ? _cluster.Id.ToString() : "",
+            Members =
+            {
+                _cluster
+                    .Members.Where(member => TellsMembers || member == this)
+                    .Select(member => new Member
+                    {
+                        Id = (uint)member._id,
+                        Role = member._id == 1 ? "leader" : "follower",
+                        Voter = true,
+                        Address = member.Address,
+                    }),
+            },
+        };
 
-    private async Task NextStreamAsync(IAsyncStreamReader<NextFrame> requests, IServerStreamWriter<NextReplyFrame> replies, ServerCallContext call)
+    private async Task NextStreamAsync(
+        IAsyncStreamReader<NextFrame> requests,
+        IServerStreamWriter<NextReplyFrame> replies,
+        ServerCallContext call
+    )
     {
         Interlocked.Increment(ref _streams);
         try
@@ -226,25 +243,29 @@ internal sealed class FakeMember : IAsyncDisposable
     private NextItemReply? Do(NextFrame frame, NextItem item, ServerCallContext call)
     {
         var treatment = Treat(item);
-        var done = treatment is Treatment.Ignore or Treatment.Refuse ? null : _cluster.Do(frame.SessionId, frame.LowestAwaited, item);
+        var done = treatment is Treatment.Ignore or Treatment.Refuse
+            ? null
+            : _cluster.Do(frame.SessionId, frame.LowestAwaited, item);
         if (treatment == Treatment.DoAndBreak)
         {
             call.GetHttpContext().Abort();
         }
 
         Saw(item);
-        return Word(item) ?? treatment switch
-        {
-            Treatment.Do => done,
-            Treatment.Refuse => FakeCluster.Problem(item, StatusCode.Unavailable, "not-done"),
-            Treatment.DoAndDoubt => FakeCluster.Problem(item, StatusCode.DeadlineExceeded, "unknown"),
-            _ => null,
-        };
+        return Word(item)
+            ?? treatment switch
+            {
+                Treatment.Do => done,
+                Treatment.Refuse => FakeCluster.Problem(item, StatusCode.Unavailable, "not-done"),
+                Treatment.DoAndDoubt => FakeCluster.Problem(item, StatusCode.DeadlineExceeded, "unknown"),
+                _ => null,
+            };
     }
 
     private sealed class ClusterFace(FakeMember member) : Cluster.ClusterBase
     {
-        public override Task<DescribeReply> Describe(DescribeRequest request, ServerCallContext context) => member.Answer(context, member.Describe);
+        public override Task<DescribeReply> Describe(DescribeRequest request, ServerCallContext context) =>
+            member.Answer(context, member.Describe);
     }
 
     private sealed class SequencesFace(FakeMember member) : Sequences.SequencesBase
@@ -255,24 +276,38 @@ internal sealed class FakeMember : IAsyncDisposable
             member.Answer(context, () => new OpenSessionReply { SessionId = _cluster.OpenSession() });
 
         public override Task<CloseSessionReply> CloseSession(CloseSessionRequest request, ServerCallContext context) =>
-            member.Answer(context, () => _cluster.EndSession(request.SessionId) ? new CloseSessionReply() : throw FakeCluster.Failure(StatusCode.NotFound, "session-unknown"));
+            member.Answer(context, () =>
+                _cluster.EndSession(request.SessionId)
+                    ? new CloseSessionReply()
+                    : throw FakeCluster.Failure(StatusCode.NotFound, "session-unknown")
+            );
 
         public override Task<Sequence> Create(CreateRequest request, ServerCallContext context) =>
             member.Answer(context, () => _cluster.Write(request.Session, () => _cluster.Create(request)));
 
         public override Task<Sequence> SetKeyRetention(SetKeyRetentionRequest request, ServerCallContext context) =>
-            member.Answer(context, () => _cluster.Write(request.Session, () => _cluster.SetKeyRetention(request)) ?? throw Unknown());
+            member.Answer(context, () =>
+                _cluster.Write(request.Session, () => _cluster.SetKeyRetention(request)) ?? throw Unknown()
+            );
 
         public override Task<RemoveReply> Remove(RemoveRequest request, ServerCallContext context) =>
-            member.Answer(context, () => _cluster.Write(request.Session, () => _cluster.Remove(request.Name) ? new RemoveReply() : throw Unknown()));
+            member.Answer(context, () =>
+                _cluster.Write(request.Session, () =>
+                    _cluster.Remove(request.Name) ? new RemoveReply() : throw Unknown()
+                )
+            );
 
-        public override Task<Sequence> Get(GetRequest request, ServerCallContext context) => member.Answer(context, () => _cluster.Of(request.Name) ?? throw Unknown());
+        public override Task<Sequence> Get(GetRequest request, ServerCallContext context) =>
+            member.Answer(context, () => _cluster.Of(request.Name) ?? throw Unknown());
 
         public override Task<ListReply> List(ListRequest request, ServerCallContext context) =>
             member.Answer(context, () => new ListReply { Sequences = { _cluster.List(request.After) } });
 
-        public override Task NextStream(IAsyncStreamReader<NextFrame> requestStream, IServerStreamWriter<NextReplyFrame> responseStream, ServerCallContext context) =>
-            member.NextStreamAsync(requestStream, responseStream, context);
+        public override Task NextStream(
+            IAsyncStreamReader<NextFrame> requestStream,
+            IServerStreamWriter<NextReplyFrame> responseStream,
+            ServerCallContext context
+        ) => member.NextStreamAsync(requestStream, responseStream, context);
 
         private static RpcException Unknown() => FakeCluster.Failure(StatusCode.NotFound, "unknown-sequence");
     }

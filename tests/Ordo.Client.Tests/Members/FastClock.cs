@@ -1,6 +1,9 @@
 namespace Ordo.Client.Tests.Members;
 
-/// <summary>Time that runs faster than it does, so that time-outs and pauses come soon. No test depends on how fast: what is to happen in time has an hour of it.</summary>
+/// <summary>
+/// Time that runs faster than it does, so that time-outs and pauses come soon. No test depends on how fast: what is to
+/// happen in time has an hour of it.
+/// </summary>
 internal sealed class FastClock : TimeProvider
 {
     private const int Factor = 20;
@@ -19,7 +22,8 @@ internal sealed class FastClock : TimeProvider
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
         new FastTimer(System.CreateTimer(callback, state, Shorter(dueTime), Shorter(period)));
 
-    private static TimeSpan Shorter(TimeSpan span) => span <= TimeSpan.Zero ? span : TimeSpan.FromTicks(Math.Max(span.Ticks / Factor, TimeSpan.TicksPerMillisecond));
+    private static TimeSpan Shorter(TimeSpan span) =>
+        span <= TimeSpan.Zero ? span : TimeSpan.FromTicks(Math.Max(span.Ticks / Factor, TimeSpan.TicksPerMillisecond));
 
     private sealed class FastTimer(ITimer timer) : ITimer
     {

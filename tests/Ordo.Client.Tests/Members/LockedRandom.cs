@@ -1,6 +1,9 @@
 namespace Ordo.Client.Tests.Members;
 
-/// <summary>Chance from a seed for all threads of a client. It shows a test in whose context it is asked, and can be told to fail.</summary>
+/// <summary>
+/// Chance from a seed for all threads of a client. It shows a test in whose context it is asked, and can be told to
+/// fail.
+/// </summary>
 internal sealed class LockedRandom(int seed) : Random(seed)
 {
     private readonly Lock _lock = new();

@@ -18,16 +18,27 @@ internal sealed class World : IAsyncDisposable
 
     public OrdoClient Client { get; }
 
-    /// <summary>Long enough that only a call that is never answered gets there: half a minute of real time on any machine.</summary>
+    /// <summary>
+    /// Long enough that only a call that is never answered gets there: half a minute of real time on any machine.
+    /// </summary>
     public static readonly TimeSpan Long = TimeSpan.FromMinutes(10);
 
-    /// <summary>A time-out that is to pass: two seconds of real time, so that what is to happen before it does.</summary>
+    /// <summary>
+    /// A time-out that is to pass: two seconds of real time, so that what is to happen before it does.
+    /// </summary>
     public static readonly TimeSpan Short = TimeSpan.FromSeconds(40);
 
-    /// <summary>A stall that is to be noticed soon, for tests in which members leave requests without an answer. Elsewhere a slow machine is no reason to go on with another member.</summary>
+    /// <summary>
+    /// A stall that is to be noticed soon, for tests in which members leave requests without an answer. Elsewhere a
+    /// slow machine is no reason to go on with another member.
+    /// </summary>
     public static readonly TimeSpan SoonStalled = TimeSpan.FromSeconds(5);
 
-    public static async Task<World> StartAsync(int members = 1, Action<OrdoClientOptions>? configure = null, TimeSpan? timeout = null)
+    public static async Task<World> StartAsync(
+        int members = 1,
+        Action<OrdoClientOptions>? configure = null,
+        TimeSpan? timeout = null
+    )
     {
         var cluster = new FakeCluster();
         var started = new List<FakeMember>();

@@ -49,7 +49,8 @@ internal static class ReadmeSamples
     #region By key of the service
     public sealed class Orders([FromKeyedServices("eu")] IOrdoClient ordo)
     {
-        public ValueTask<long> NextAsync(CancellationToken cancellation) => ordo.Sequence("orders").NextAsync(cancellation);
+        public ValueTask<long> NextAsync(CancellationToken cancellation) =>
+            ordo.Sequence("orders").NextAsync(cancellation);
     }
     #endregion
 
@@ -88,8 +89,7 @@ internal static class ReadmeSamples
             keep(nobodys);
         }
         catch (OperationCanceledException) // It had not: no id was taken.
-        {
-        }
+        { }
         #endregion
     }
 
@@ -111,7 +111,12 @@ internal static class ReadmeSamples
     }
 
 #pragma warning disable CA2016 // Shown short: the token ends the reading.
-    public static async Task MessagesAsync(IOrdoClient client, byte[] bread, byte[] butter, CancellationToken cancellation)
+    public static async Task MessagesAsync(
+        IOrdoClient client,
+        byte[] bread,
+        byte[] butter,
+        CancellationToken cancellation
+    )
     {
         #region Messages
         var prices = client.Topic("prices");
@@ -138,7 +143,13 @@ internal static class ReadmeSamples
     }
 
     public static async Task OwnPlaceAsync(
-        ITopic prices, DbConnection database, Func<Task<TopicPlace>> loadPlace, Func<TopicMessage, DbTransaction, Task> bill, Func<TopicPlace, DbTransaction, Task> savePlace, CancellationToken cancellation)
+        ITopic prices,
+        DbConnection database,
+        Func<Task<TopicPlace>> loadPlace,
+        Func<TopicMessage, DbTransaction, Task> bill,
+        Func<TopicPlace, DbTransaction, Task> savePlace,
+        CancellationToken cancellation
+    )
     {
         #region Messages, and a place kept in a database
         await foreach (var message in prices.ReadAsync(from: await loadPlace(), cancellation)) // new TopicPlace() at first

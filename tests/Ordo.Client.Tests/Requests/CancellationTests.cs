@@ -16,7 +16,9 @@ public sealed class CancellationTests
         var cancelled = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
         Assert.IsNotType<OrdoCanceledException>(cancelled);
         Assert.Equal(cancel.Token, cancelled.CancellationToken);
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await world.Client.Sequence("orders").NextAsync(cancel.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
+            await world.Client.Sequence("orders").NextAsync(cancel.Token)
+        );
     }
 
     [Fact]
@@ -74,7 +76,10 @@ public sealed class CancellationTests
                 Array.ForEach([.. world.Members], member => member.Saw = _ => cancel.Cancel()); // Each is done by then, and no answer has left.
             }
 
-            var calls = Enumerable.Range(0, 25).Select(i => orders.NextAsync(i % 2 == 0 ? cancel.Token : CancellationToken.None).AsTask()).ToList();
+            var calls = Enumerable
+                .Range(0, 25)
+                .Select(i => orders.NextAsync(i % 2 == 0 ? cancel.Token : CancellationToken.None).AsTask())
+                .ToList();
             for (var spin = round == 1 ? 0 : random.Next(2000); spin > 0; spin--)
             {
                 Thread.Yield();
@@ -117,7 +122,13 @@ public sealed class CancellationTests
         await world.Members[0].StopAsync();
         using var cancel = new CancellationTokenSource();
         var orders = world.Client.Sequence("orders");
-        Task[] calls = [world.Client.DescribeClusterAsync(cancel.Token), orders.GetAsync(cancellationToken: cancel.Token), orders.CreateAsync(cancellationToken: cancel.Token), orders.RemoveAsync(cancel.Token)];
+        Task[] calls =
+        [
+            world.Client.DescribeClusterAsync(cancel.Token),
+            orders.GetAsync(cancellationToken: cancel.Token),
+            orders.CreateAsync(cancellationToken: cancel.Token),
+            orders.RemoveAsync(cancel.Token),
+        ];
         await cancel.CancelAsync();
         foreach (var call in calls)
         {

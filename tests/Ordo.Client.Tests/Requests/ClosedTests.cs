@@ -3,7 +3,9 @@ using Ordo.Client.Tests.Members;
 
 namespace Ordo.Client.Tests.Requests;
 
-/// <summary>A client that is closed, or is being closed: every call ends, at once and as documented, and nothing is left.</summary>
+/// <summary>
+/// A client that is closed, or is being closed: every call ends, at once and as documented, and nothing is left.
+/// </summary>
 public sealed class ClosedTests
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
@@ -19,7 +21,14 @@ public sealed class ClosedTests
         var many = orders.NextAsync(3);
         await Assert.ThrowsAsync<ObjectDisposedException>(async () => await one);
         await Assert.ThrowsAsync<ObjectDisposedException>(async () => await many);
-        Task[] calls = [orders.GetAsync(), orders.GetKeyAsync("k"), orders.CreateAsync(), orders.RemoveAsync(), world.Client.DescribeClusterAsync(TestContext.Current.CancellationToken)];
+        Task[] calls =
+        [
+            orders.GetAsync(),
+            orders.GetKeyAsync("k"),
+            orders.CreateAsync(),
+            orders.RemoveAsync(),
+            world.Client.DescribeClusterAsync(TestContext.Current.CancellationToken),
+        ];
         foreach (var call in calls)
         {
             await Assert.ThrowsAsync<ObjectDisposedException>(() => call.WaitAsync(Bound));
@@ -83,7 +92,11 @@ public sealed class ClosedTests
             }
 
             client.Dispose();
-            await ((Task)call).WaitAsync(Bound).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await ((Task)call)
+                .WaitAsync(Bound)
+                .ConfigureAwait(
+                    ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+                );
             Assert.True(call.IsCompleted);
         }
 
@@ -118,7 +131,11 @@ public sealed class ClosedTests
         IOrdoClient client;
         var reached = new TaskCompletionSource();
         Task<long> call;
-        using (var provider = new ServiceCollection().AddOrdoClient(options => options.Endpoints.Add(member.Address)).BuildServiceProvider())
+        using (
+            var provider = new ServiceCollection()
+                .AddOrdoClient(options => options.Endpoints.Add(member.Address))
+                .BuildServiceProvider()
+        )
         {
             client = provider.GetRequiredService<IOrdoClient>();
             Assert.Equal(1, await client.Sequence("orders").NextAsync());

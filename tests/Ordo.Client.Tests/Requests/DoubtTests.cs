@@ -16,13 +16,15 @@ public sealed class DoubtTests
         await using var world = await World.StartAsync();
         var member = world.Members[0];
         var times = 0;
-        member.Treat = _ => Interlocked.Increment(ref times) switch
-        {
-            1 => Treatment.DoAndBreak,
-            2 => Treatment.Ignore,
-            _ => Treatment.Do,
-        };
-        member.Word = item => Volatile.Read(ref times) == 2 ? FakeCluster.Problem(item, StatusCode.ResourceExhausted, reason) : null;
+        member.Treat = _ =>
+            Interlocked.Increment(ref times) switch
+            {
+                1 => Treatment.DoAndBreak,
+                2 => Treatment.Ignore,
+                _ => Treatment.Do,
+            };
+        member.Word = item =>
+            Volatile.Read(ref times) == 2 ? FakeCluster.Problem(item, StatusCode.ResourceExhausted, reason) : null;
         var id = await world.Client.Sequence("orders").NextAsync();
         Assert.Equal((1, 1), (id, world.Cluster.Given("orders")));
     }
@@ -33,7 +35,9 @@ public sealed class DoubtTests
         await using var world = await World.StartAsync();
         world.Members[0].Treat = _ => Treatment.Ignore;
         world.Members[0].Word = item => FakeCluster.Problem(item, StatusCode.ResourceExhausted, "keys-full");
-        var refused = await Assert.ThrowsAsync<OrdoRefusedException>(async () => await world.Client.Sequence("orders").NextAsync());
+        var refused = await Assert.ThrowsAsync<OrdoRefusedException>(async () =>
+            await world.Client.Sequence("orders").NextAsync()
+        );
         Assert.Equal(OrdoRefusal.Full, refused.Refusal);
     }
 
@@ -52,7 +56,8 @@ public sealed class DoubtTests
         var member = world.Members[0];
         var calls = 0;
         member.SawCall = method => calls += method == "Create" ? 1 : 0;
-        member.FailCall = method => method == "Create" ? FakeCluster.Failure(StatusCode.FailedPrecondition, "answer-dropped") : null;
+        member.FailCall = method =>
+            method == "Create" ? FakeCluster.Failure(StatusCode.FailedPrecondition, "answer-dropped") : null;
         var orders = world.Client.Sequence("orders");
         for (var times = 1; times <= 5; times++)
         {
@@ -76,8 +81,19 @@ public sealed class DoubtTests
         var member = world.Members[0];
         var calls = 0;
         var items = 0;
-        member.FailCall = method => method is "Create" or "Get" && Interlocked.Increment(ref calls) % 2 == 1 ? new RpcException(new Status(code, "Said on the way.")) : null;
-        member.Word = item => Interlocked.Increment(ref items) == 1 ? new NextItemReply { Number = item.Number, Code = (int)code, Detail = "Said on the way." } : null;
+        member.FailCall = method =>
+            method is "Create" or "Get" && Interlocked.Increment(ref calls) % 2 == 1
+                ? new RpcException(new Status(code, "Said on the way."))
+                : null;
+        member.Word = item =>
+            Interlocked.Increment(ref items) == 1
+                ? new NextItemReply
+                {
+                    Number = item.Number,
+                    Code = (int)code,
+                    Detail = "Said on the way.",
+                }
+                : null;
         var orders = world.Client.Sequence("orders");
         Assert.Equal(9, (await orders.CreateAsync(start: 10)).Last);
         Assert.Equal(10, await orders.NextAsync());
@@ -88,12 +104,17 @@ public sealed class DoubtTests
     [InlineData(StatusCode.ResourceExhausted, "sequences-full")]
     [InlineData(StatusCode.InvalidArgument, "invalid")]
     [InlineData(StatusCode.Unimplemented, "")]
-    internal async Task A_write_in_doubt_that_is_refused_for_its_last_copy_only_is_unknown(StatusCode code, string reason)
+    internal async Task A_write_in_doubt_that_is_refused_for_its_last_copy_only_is_unknown(
+        StatusCode code,
+        string reason
+    )
     {
         await using var world = await World.StartAsync();
         var calls = 0;
-        world.Members[0].FailCall = method => method != "Create" ? null : Interlocked.Increment(ref calls) == 1
-            ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
+        world.Members[0].FailCall = method =>
+            method != "Create" ? null
+            : Interlocked.Increment(ref calls) == 1
+                ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
             : FakeCluster.Failure(code, reason);
         var call = world.Client.Sequence("orders").CreateAsync();
         await Assert.ThrowsAsync<OrdoUnknownException>(() => call);
@@ -104,8 +125,10 @@ public sealed class DoubtTests
     {
         await using var world = await World.StartAsync();
         var calls = 0;
-        world.Members[0].FailCall = method => method != "Create" ? null : Interlocked.Increment(ref calls) == 1
-            ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
+        world.Members[0].FailCall = method =>
+            method != "Create" ? null
+            : Interlocked.Increment(ref calls) == 1
+                ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
             : FakeCluster.Failure(StatusCode.AlreadyExists, "differs");
         var call = world.Client.Sequence("orders").CreateAsync();
         Assert.Equal(OrdoRefusal.Differs, (await Assert.ThrowsAsync<OrdoRefusedException>(() => call)).Refusal);
@@ -141,9 +164,14 @@ public sealed class DoubtTests
         world.Members[0].SawCall = method => Interlocked.Add(ref creates, method == "Create" ? 1 : 0);
         world.Members[0].Hold = method => method == "Create" ? new TaskCompletionSource().Task : Task.CompletedTask;
         var calls = Enumerable.Range(0, 12).Select(i => world.Client.Sequence($"orders-{i}").CreateAsync()).ToList();
-        await ((Task)Task.WhenAll(calls)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        await ((Task)Task.WhenAll(calls)).ConfigureAwait(
+            ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
+        );
         Assert.All(calls, call => Assert.IsAssignableFrom<OrdoException>(call.Exception!.InnerException));
-        Assert.Equal(Volatile.Read(ref creates), calls.Count(call => call.Exception!.InnerException is OrdoUnknownException));
+        Assert.Equal(
+            Volatile.Read(ref creates),
+            calls.Count(call => call.Exception!.InnerException is OrdoUnknownException)
+        );
         Assert.InRange(Volatile.Read(ref creates), 1, 11); // Each had its time from its beginning: from its turn on, all twelve would have been sent.
     }
 }

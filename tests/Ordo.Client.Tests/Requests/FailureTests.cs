@@ -19,7 +19,8 @@ public sealed class FailureTests
         var failures = 0;
         foreach (var member in world.Members)
         {
-            member.Treat = item => item.Number % 7 == 3 && Interlocked.Increment(ref failures) <= 10 ? treatment : Treatment.Do;
+            member.Treat = item =>
+                item.Number % 7 == 3 && Interlocked.Increment(ref failures) <= 10 ? treatment : Treatment.Do;
         }
 
         var orders = world.Client.Sequence("orders");
@@ -94,12 +95,26 @@ public sealed class FailureTests
         foreach (var member in world.Members)
         {
             member.Treat = item => IsRefused(item) ? Treatment.Refuse : Treatment.Do;
-            member.Word = item => IsRefused(item) && Interlocked.Increment(ref refusals) <= 3
-                ? FakeCluster.Problem(item, StatusCode.InvalidArgument, "invalid")
-                : IsRefused(item) ? new NextItemReply { Number = item.Number, First = 7, Last = 7, Step = 1 } : null;
+            member.Word = item =>
+                IsRefused(item) && Interlocked.Increment(ref refusals) <= 3
+                    ? FakeCluster.Problem(item, StatusCode.InvalidArgument, "invalid")
+                : IsRefused(item)
+                    ? new NextItemReply
+                    {
+                        Number = item.Number,
+                        First = 7,
+                        Last = 7,
+                        Step = 1,
+                    }
+                : null;
         }
 
-        Assert.Equal(7, await world.Client.Topic("news").PublishAsync("hello", cancellationToken: TestContext.Current.CancellationToken));
+        Assert.Equal(
+            7,
+            await world
+                .Client.Topic("news")
+                .PublishAsync("hello", cancellationToken: TestContext.Current.CancellationToken)
+        );
         Assert.Equal(0, world.Cluster.Given("news"));
 
         static bool IsRefused(NextItem item) => item.Count > 100_000;
@@ -148,9 +163,11 @@ public sealed class FailureTests
         var failures = 0;
         foreach (var member in world.Members)
         {
-            member.FailCall = method => method is "Create" or "SetKeyRetention" or "Remove" or "Get" && Interlocked.Increment(ref failures) % 2 == 1
-                ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
-                : null;
+            member.FailCall = method =>
+                method is "Create" or "SetKeyRetention" or "Remove" or "Get"
+                && Interlocked.Increment(ref failures) % 2 == 1
+                    ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
+                    : null;
         }
 
         var created = await orders.CreateAsync(start: 10, step: 5);
@@ -170,7 +187,8 @@ public sealed class FailureTests
         var orders = world.Client.Sequence("orders");
         Assert.Equal(1, await orders.NextAsync());
         var member = world.Members.Single(each => each.OpenStreams == 1);
-        member.FailCall = method => method == "Describe" ? null : FakeCluster.Failure(StatusCode.Unavailable, "not-done");
+        member.FailCall = method =>
+            method == "Describe" ? null : FakeCluster.Failure(StatusCode.Unavailable, "not-done");
         member.Treat = _ => Treatment.Refuse;
         Assert.Equal(1, (await orders.GetAsync())!.Last);
         Assert.Equal(2, await orders.NextAsync());
@@ -203,11 +221,20 @@ public sealed class FailureTests
         await using var world = await World.StartAsync();
         foreach (var i in Enumerable.Range(0, 2500))
         {
-            world.Cluster.Create(new Protocol.V1.CreateRequest { Name = $"s{i:0000}", Start = 1, Step = 1 });
+            world.Cluster.Create(
+                new Protocol.V1.CreateRequest
+                {
+                    Name = $"s{i:0000}",
+                    Start = 1,
+                    Step = 1,
+                }
+            );
         }
 
         var names = new List<string>();
-        await foreach (var sequence in world.Client.ListSequencesAsync(ReadLevel.Local, TestContext.Current.CancellationToken))
+        await foreach (
+            var sequence in world.Client.ListSequencesAsync(ReadLevel.Local, TestContext.Current.CancellationToken)
+        )
         {
             names.Add(sequence.Name);
         }

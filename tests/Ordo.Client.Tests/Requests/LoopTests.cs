@@ -40,7 +40,9 @@ public sealed class LoopTests
         var orders = client.Sequence("orders");
         var calls = await InOneFrameAsync(member, () => [orders.NextAsync().AsTask(), orders.NextAsync().AsTask()]);
         Assert.Equal(1, await calls[0]);
-        Assert.IsType<InvalidTimeZoneException>((await Assert.ThrowsAsync<OrdoNotDoneException>(() => calls[1])).InnerException);
+        Assert.IsType<InvalidTimeZoneException>(
+            (await Assert.ThrowsAsync<OrdoNotDoneException>(() => calls[1])).InnerException
+        );
         random.Drawn = () => { };
         member.Treat = _ => Treatment.Do;
         Assert.Equal([2, 3], (await Task.WhenAll(orders.NextAsync().AsTask(), orders.NextAsync().AsTask())).Order());
@@ -63,7 +65,9 @@ public sealed class LoopTests
             }
         };
         var orders = world.Client.Sequence("orders");
-        var calls = await InOneFrameAsync(member, () => [FirstAsync(1), FirstAsync(Abandoned), FirstAsync(1), FirstAsync(1)]);
+        var calls = await InOneFrameAsync(member, () =>
+            [FirstAsync(1), FirstAsync(Abandoned), FirstAsync(1), FirstAsync(1)]
+        );
         Assert.Equal(1, await calls[0]);
         var cancelled = await Assert.ThrowsAsync<OrdoCanceledException>(() => calls[1]);
         Assert.Equal(new IdRange(2, 7920, 1), await cancelled.Outcome);
@@ -71,7 +75,8 @@ public sealed class LoopTests
         Assert.Equal(7923, await orders.NextAsync());
         Assert.Equal((1, 1), (Volatile.Read(ref thrown), member.Connections));
 
-        async Task<long> FirstAsync(int count) => (await orders.NextAsync(count, count == 1 ? CancellationToken.None : cancel.Token)).First;
+        async Task<long> FirstAsync(int count) =>
+            (await orders.NextAsync(count, count == 1 ? CancellationToken.None : cancel.Token)).First;
     }
 
     [Fact]
@@ -92,7 +97,9 @@ public sealed class LoopTests
             }
         };
         var orders = world.Client.Sequence("orders");
-        var calls = await InOneFrameAsync(member, () => [.. Enumerable.Range(0, Repeated).Select(_ => orders.NextAsync().AsTask())]);
+        var calls = await InOneFrameAsync(member, () =>
+            [.. Enumerable.Range(0, Repeated).Select(_ => orders.NextAsync().AsTask())]
+        );
         Assert.Equal(Enumerable.Range(1, Repeated).Select(id => (long)id), (await Task.WhenAll(calls)).Order());
         Assert.Equal(Repeated + 1, await orders.NextAsync());
         Assert.Equal(1, Volatile.Read(ref thrown));
@@ -108,7 +115,16 @@ public sealed class LoopTests
         var now = clock.GetTimestamp();
         var broken = new PendingNext(new RequestPool());
         var call = new ValueTask<long>(broken, broken.Version).AsTask();
-        broken.Start(null!, 1, messages: null, key: null, mustExist: false, now, now + (10 * clock.TimestampFrequency), CancellationToken.None); // Nothing can send a name that is not there.
+        broken.Start(
+            null!,
+            1,
+            messages: null,
+            key: null,
+            mustExist: false,
+            now,
+            now + (10 * clock.TimestampFrequency),
+            CancellationToken.None
+        ); // Nothing can send a name that is not there.
         world.Client.Lanes.Add(broken);
         await Assert.ThrowsAnyAsync<OrdoException>(() => call);
         Assert.Equal(2, await orders.NextAsync());
@@ -155,7 +171,11 @@ public sealed class LoopTests
         {
             member.SawCall = method =>
             {
-                if (method is "OpenSession" or "Get" && Interlocked.Increment(ref failures) is < 60 and var at && at % 3 == 0)
+                if (
+                    method is "OpenSession" or "Get"
+                    && Interlocked.Increment(ref failures) is < 60 and var at
+                    && at % 3 == 0
+                )
                 {
                     member.BreakConnections();
                 }
@@ -211,14 +231,16 @@ public sealed class LoopTests
                 }
             },
         };
-        listener.SetMeasurementEventCallback<long>((_, counted, _, _) =>
-        {
-            if (counted == count)
+        listener.SetMeasurementEventCallback<long>(
+            (_, counted, _, _) =>
             {
-                throws();
-                throw new InvalidTimeZoneException("A listener of the test.");
+                if (counted == count)
+                {
+                    throws();
+                    throw new InvalidTimeZoneException("A listener of the test.");
+                }
             }
-        });
+        );
         listener.Start();
         return listener;
     }

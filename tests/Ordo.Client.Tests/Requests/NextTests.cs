@@ -94,14 +94,18 @@ public sealed class NextTests
     public async Task A_wrong_count_is_refused_before_anything_is_sent(int count)
     {
         await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = ["127.0.0.1:1"] });
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () => await client.Sequence("orders").NextAsync(count));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () =>
+            await client.Sequence("orders").NextAsync(count)
+        );
     }
 
     [Fact]
     public async Task An_unknown_sequence_that_must_exist_is_refused()
     {
         await using var world = await World.StartAsync();
-        var refused = await Assert.ThrowsAsync<OrdoRefusedException>(async () => await world.Client.Sequence("none", mustExist: true).NextAsync());
+        var refused = await Assert.ThrowsAsync<OrdoRefusedException>(async () =>
+            await world.Client.Sequence("none", mustExist: true).NextAsync()
+        );
         Assert.Equal(OrdoRefusal.UnknownSequence, refused.Refusal);
         Assert.IsAssignableFrom<OrdoNotDoneException>(refused);
     }
@@ -111,7 +115,9 @@ public sealed class NextTests
     {
         await using var world = await World.StartAsync();
         world.Members[0].Word = item => FakeCluster.Problem(item, StatusCode.FailedPrecondition, "removed");
-        var refused = await Assert.ThrowsAsync<OrdoRefusedException>(async () => await world.Client.Sequence("gone").NextAsync());
+        var refused = await Assert.ThrowsAsync<OrdoRefusedException>(async () =>
+            await world.Client.Sequence("gone").NextAsync()
+        );
         Assert.Equal((OrdoRefusal.Removed, "Said by the test: removed."), (refused.Refusal, refused.Message));
     }
 }

@@ -9,7 +9,8 @@ public sealed class SeededRandomTests
         var two = new SeededRandom(42);
         Assert.Equal(
             Enumerable.Range(0, 1000).Select(_ => one.NextBits()),
-            Enumerable.Range(0, 1000).Select(_ => two.NextBits()));
+            Enumerable.Range(0, 1000).Select(_ => two.NextBits())
+        );
     }
 
     [Fact]

@@ -3,7 +3,10 @@ using Ordo.State;
 
 namespace Ordo.Node.Tests;
 
-/// <summary>A crowd of callers who ask again when they are answered, so that commands gather at the leader, and what happens to it meanwhile.</summary>
+/// <summary>
+/// A crowd of callers who ask again when they are answered, so that commands gather at the leader, and what happens to
+/// it meanwhile.
+/// </summary>
 public sealed class CrowdTests
 {
     private const int Callers = 24;
@@ -15,7 +18,14 @@ public sealed class CrowdTests
     private int _notDone;
     private int _unknown;
 
-    public static TheoryData<string> Happenings => ["nothing", "the leader is cut off", "the leader hands over", "the leader's disk is full", "the leader restarts"];
+    public static TheoryData<string> Happenings =>
+        [
+            "nothing",
+            "the leader is cut off",
+            "the leader hands over",
+            "the leader's disk is full",
+            "the leader restarts",
+        ];
 
     [Theory]
     [MemberData(nameof(Happenings))]
@@ -41,8 +51,14 @@ public sealed class CrowdTests
         _trio.RunUntil(() => _waiting.All(one => one.Caller.Result is not null || one.Caller.Failure is not null));
         TakeAnswers(asksAgain: false);
         Assert.Equal(_ids.Count, _ids.Distinct().Count());
-        Assert.True(happening != "nothing" || _ids.Order().SequenceEqual(Enumerable.Range(1, _ids.Count).Select(id => (long)id)));
-        Assert.True(happening is not ("nothing" or "the leader hands over" or "the leader restarts") || (_notDone, _unknown) == (0, 0), $"{_notDone} were not done, {_unknown} unknown.");
+        Assert.True(
+            happening != "nothing" || _ids.Order().SequenceEqual(Enumerable.Range(1, _ids.Count).Select(id => (long)id))
+        );
+        Assert.True(
+            happening is not ("nothing" or "the leader hands over" or "the leader restarts")
+                || (_notDone, _unknown) == (0, 0),
+            $"{_notDone} were not done, {_unknown} unknown."
+        );
     }
 
     [Fact]
@@ -66,7 +82,7 @@ public sealed class CrowdTests
 
     private void ComeRoundFor(int milliseconds)
     {
-        for (var end = _trio.Now + (milliseconds * 1000L); _trio.Now < end;)
+        for (var end = _trio.Now + (milliseconds * 1000L); _trio.Now < end; )
         {
             _trio.RunFor(1);
             TakeAnswers(asksAgain: true);
@@ -75,7 +91,11 @@ public sealed class CrowdTests
 
     private void TakeAnswers(bool asksAgain)
     {
-        foreach (var (at, caller) in _waiting.Where(one => one.Caller.Result is not null || one.Caller.Failure is not null).ToList())
+        foreach (
+            var (at, caller) in _waiting
+                .Where(one => one.Caller.Result is not null || one.Caller.Failure is not null)
+                .ToList()
+        )
         {
             _waiting.Remove((at, caller));
             if (caller.Result is { } result)
@@ -96,10 +116,18 @@ public sealed class CrowdTests
     {
         switch (happening)
         {
-            case "the leader is cut off": _trio.CutOff.Add(leader); break;
-            case "the leader hands over": _trio.Post(leader, new TransferInput()); break;
-            case "the leader's disk is full": _trio.Post(leader, new DiskRoomInput(false)); break;
-            case "the leader restarts": Restart(leader); break;
+            case "the leader is cut off":
+                _trio.CutOff.Add(leader);
+                break;
+            case "the leader hands over":
+                _trio.Post(leader, new TransferInput());
+                break;
+            case "the leader's disk is full":
+                _trio.Post(leader, new DiskRoomInput(false));
+                break;
+            case "the leader restarts":
+                Restart(leader);
+                break;
         }
     }
 

@@ -4,10 +4,14 @@ using Ordo.Storage;
 
 namespace Ordo.Node.Tests;
 
-/// <summary>What goes bad on the disk of a running member is written anew: nobody but its next start would have noticed.</summary>
+/// <summary>
+/// What goes bad on the disk of a running member is written anew: nobody but its next start would have noticed.
+/// </summary>
 public sealed class DamageTests
 {
-    private readonly Dictionary<MemberId, MemoryDisk> _disks = Enumerable.Range(1, 3).ToDictionary(id => new MemberId(id), _ => new MemoryDisk());
+    private readonly Dictionary<MemberId, MemoryDisk> _disks = Enumerable
+        .Range(1, 3)
+        .ToDictionary(id => new MemberId(id), _ => new MemoryDisk());
     private readonly Trio _trio;
 
     public DamageTests()
@@ -21,7 +25,10 @@ public sealed class DamageTests
     public void A_damaged_log_is_covered_by_a_snapshot_and_goes_although_nobody_writes()
     {
         var (damaged, disk) = (_trio.Follower, _disks[_trio.Follower]);
-        var (segment, term) = (disk.List().First(name => name.StartsWith("wal-", StringComparison.Ordinal)), _trio[damaged].Order.Term);
+        var (segment, term) = (
+            disk.List().First(name => name.StartsWith("wal-", StringComparison.Ordinal)),
+            _trio[damaged].Order.Term
+        );
         disk.FlipBits(segment, 300, 1);
         _trio.RunUntil(() => !disk.List().Contains(segment));
         Assert.Contains(disk.List(), IsSnapshot);

@@ -41,15 +41,25 @@ public sealed class FormationTests
         Assert.NotNull(returned.Take(other.HelloTo(new MemberId(emptied))));
         Assert.Equal(FormationState.Emptied, returned.State);
         Assert.Equal(other.Identity.Roster!.Cluster, returned.FoundCluster);
-        Assert.Contains("not the one", other.Take(returned.HelloTo(other.Identity.Member))!.Reason, StringComparison.Ordinal);
+        Assert.Contains(
+            "not the one",
+            other.Take(returned.HelloTo(other.Identity.Member))!.Reason,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void A_member_that_restarts_before_it_heard_of_the_forming_is_taken_in()
     {
         var formations = Members.Select(member => New(member, bootstrap: true)).ToArray();
-        Assert.Equal(new Refusal("Member 1 is not part of a formed cluster yet.", Passes: true), formations[0].Take(formations[1].HelloTo(Members[0])));
-        Assert.Equal(new Refusal("Member 3 is not part of a formed cluster yet.", Passes: true), formations[0].Take(formations[2].HelloTo(Members[0])));
+        Assert.Equal(
+            new Refusal("Member 1 is not part of a formed cluster yet.", Passes: true),
+            formations[0].Take(formations[1].HelloTo(Members[0]))
+        );
+        Assert.Equal(
+            new Refusal("Member 3 is not part of a formed cluster yet.", Passes: true),
+            formations[0].Take(formations[2].HelloTo(Members[0]))
+        );
         var restarted = new Formation(Members, formations[1].Identity, bootstrap: false, Guid.NewGuid());
         Assert.True(restarted.Take(formations[0].HelloTo(Members[1]))!.Passes);
         Assert.Equal(FormationState.Formed, restarted.State);
@@ -76,21 +86,37 @@ public sealed class FormationTests
     [Fact]
     public void Who_belongs_to_a_cluster_stands_in_its_roster_and_the_configuration_must_say_where_they_all_are()
     {
-        var alone = Assert.Throws<MemberInvariantException>(
-            () => new Formation([Members[0]], Formed()[0].Identity, bootstrap: false, Guid.NewGuid()));
+        var alone = Assert.Throws<MemberInvariantException>(() =>
+            new Formation([Members[0]], Formed()[0].Identity, bootstrap: false, Guid.NewGuid())
+        );
         Assert.Contains("1, 2, 3", alone.Message, StringComparison.Ordinal);
-        Assert.Equal(FormationState.Formed, new Formation([.. Members, new MemberId(4)], Formed()[0].Identity, bootstrap: false, Guid.NewGuid()).State);
+        Assert.Equal(
+            FormationState.Formed,
+            new Formation([.. Members, new MemberId(4)], Formed()[0].Identity, bootstrap: false, Guid.NewGuid()).State
+        );
     }
 
     [Fact]
     public void A_new_directory_joins_once_the_roster_has_its_mark()
     {
-        var (formed, newcomer) = (Formed()[0], new Formation([new MemberId(4)], Fresh(new MemberId(4)), bootstrap: false, Guid.NewGuid()));
-        Assert.Contains("ordo cluster add", formed.Take(newcomer.HelloTo(Members[0]))!.Reason, StringComparison.Ordinal);
+        var (formed, newcomer) = (
+            Formed()[0],
+            new Formation([new MemberId(4)], Fresh(new MemberId(4)), bootstrap: false, Guid.NewGuid())
+        );
+        Assert.Contains(
+            "ordo cluster add",
+            formed.Take(newcomer.HelloTo(Members[0]))!.Reason,
+            StringComparison.Ordinal
+        );
         newcomer.Take(formed.HelloTo(newcomer.Identity.Member));
-        Assert.Equal((FormationState.NotFormed, formed.Identity.Roster!.Cluster), (newcomer.State, newcomer.FoundCluster));
+        Assert.Equal(
+            (FormationState.NotFormed, formed.Identity.Roster!.Cluster),
+            (newcomer.State, newcomer.FoundCluster)
+        );
 
-        formed.Follow(formed.Identity.Roster!.With(new Seat(newcomer.Identity.Member, newcomer.Identity.Mark, Votes: false)));
+        formed.Follow(
+            formed.Identity.Roster!.With(new Seat(newcomer.Identity.Member, newcomer.Identity.Mark, Votes: false))
+        );
         newcomer.Take(formed.HelloTo(newcomer.Identity.Member));
         Assert.Equal(FormationState.Formed, newcomer.State);
     }
@@ -113,7 +139,11 @@ public sealed class FormationTests
 
         Assert.Equal((FormationState.Removed, FormationState.Formed), (formations[1].State, formations[2].State)); // The lost directory was found again: too late.
         Assert.Equal(new MemberId(2, Life: 1), formations[2].Identity.Roster!.Of(successor.Mark)!.Id);
-        Assert.Contains("not the one", formations[2].Take(formations[1].HelloTo(Members[2]))!.Reason, StringComparison.Ordinal);
+        Assert.Contains(
+            "not the one",
+            formations[2].Take(formations[1].HelloTo(Members[2]))!.Reason,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -153,7 +183,9 @@ public sealed class FormationTests
     [Fact]
     public void A_name_stands_for_a_cluster_that_a_majority_begins_and_others_join_late()
     {
-        var formations = Members.Select(member => Start(Formation.ByName("one", Members, member), new Incarnation(Boot: 7, Record: 1))).ToArray();
+        var formations = Members
+            .Select(member => Start(Formation.ByName("one", Members, member), new Incarnation(Boot: 7, Record: 1)))
+            .ToArray();
         Assert.Null(formations[0].Take(formations[1].HelloTo(Members[0], default(Incarnation))));
         Assert.Null(formations[2].Take(formations[0].HelloTo(Members[2], default(Incarnation))));
 
@@ -161,7 +193,11 @@ public sealed class FormationTests
         Assert.False(Formed()[0].Identity.Roster!.IsNamed);
 
         var other = Start(Formation.ByName("two", Members, Members[1]), new Incarnation(Boot: 7, Record: 1));
-        Assert.Contains("belongs to cluster", formations[0].Take(other.HelloTo(Members[0], default(Incarnation)))!.Reason, StringComparison.Ordinal);
+        Assert.Contains(
+            "belongs to cluster",
+            formations[0].Take(other.HelloTo(Members[0], default(Incarnation)))!.Reason,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -174,7 +210,10 @@ public sealed class FormationTests
 
     [Fact]
     public void A_single_member_forms_its_cluster_alone() =>
-        Assert.Equal(FormationState.Formed, new Formation([Members[0]], Fresh(Members[0]), bootstrap: true, Guid.NewGuid()).State);
+        Assert.Equal(
+            FormationState.Formed,
+            new Formation([Members[0]], Fresh(Members[0]), bootstrap: true, Guid.NewGuid()).State
+        );
 
     [Fact]
     public void What_the_others_remember_of_a_directory_must_be_in_it()
@@ -230,13 +269,25 @@ public sealed class FormationTests
     }
 
     private static Refusal? Remember(Formation formation, Incarnation remembered) =>
-        formation.Take(new Hello(Members[1], Members[0], formation.Identity.Roster![2]!.Mark, formation.Identity.Roster, remembered));
+        formation.Take(
+            new Hello(
+                Members[1],
+                Members[0],
+                formation.Identity.Roster![2]!.Mark,
+                formation.Identity.Roster,
+                remembered
+            )
+        );
 
     private static Formation[] Formed() =>
-        [.. Formation.FormAtOnce(Guid.NewGuid(), Members, Guid.NewGuid)
-            .Select(identity => new Formation(Members, identity, bootstrap: false, Guid.NewGuid()))];
+        [
+            .. Formation
+                .FormAtOnce(Guid.NewGuid(), Members, Guid.NewGuid)
+                .Select(identity => new Formation(Members, identity, bootstrap: false, Guid.NewGuid())),
+        ];
 
-    private static Formation New(MemberId member, bool bootstrap) => new(Members, Fresh(member), bootstrap, Guid.NewGuid());
+    private static Formation New(MemberId member, bool bootstrap) =>
+        new(Members, Fresh(member), bootstrap, Guid.NewGuid());
 
     private static DirectoryIdentity Fresh(MemberId member) => new(member, Guid.NewGuid(), Roster: null);
 

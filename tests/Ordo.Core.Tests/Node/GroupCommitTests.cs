@@ -59,7 +59,10 @@ public class GroupCommitTests
         crowd.RunFor(TimeSpan.FromSeconds(5));
 
         Assert.True(crowd.MeanHoldUs <= 10, $"Held for {crowd.MeanHoldUs:F1} us in the mean.");
-        Assert.True(crowd.LongestHoldUs <= GroupCommit.MaxHold.TotalMicroseconds, $"Held for {crowd.LongestHoldUs} us.");
+        Assert.True(
+            crowd.LongestHoldUs <= GroupCommit.MaxHold.TotalMicroseconds,
+            $"Held for {crowd.LongestHoldUs} us."
+        );
     }
 
     [Theory]
@@ -67,7 +70,11 @@ public class GroupCommitTests
     [InlineData(500, 300, 1_200)]
     [InlineData(20_000, 300, 300)]
     [InlineData(5_000, 300, 9_000)]
-    public void Callers_far_from_each_other_or_from_the_majority_get_as_many_ids_as_without_waiting(long flightUs, long nearUs, long farUs)
+    public void Callers_far_from_each_other_or_from_the_majority_get_as_many_ids_as_without_waiting(
+        long flightUs,
+        long nearUs,
+        long farUs
+    )
     {
         double Ids(bool holds)
         {
@@ -98,7 +105,9 @@ public class GroupCommitTests
         Assert.True(crowd.Holds <= 20, $"{crowd.Holds} commands were held.");
     }
 
-    /// <summary>Callers, a leader and flights that all take their times exactly; what happens at one time happens in one turn.</summary>
+    /// <summary>
+    /// Callers, a leader and flights that all take their times exactly; what happens at one time happens in one turn.
+    /// </summary>
     private sealed class Crowd(long flightUs, bool holds = true)
     {
         private readonly GroupCommit _group = new(default);

@@ -7,7 +7,10 @@ namespace Ordo.Node.Tests;
 public sealed class MemberTests
 {
     private static readonly NextCommand Next = new("orders");
-    private static readonly PublishCommand Publish = new("news", [new MessageContent("hello"u8.ToArray(), "text/plain")]);
+    private static readonly PublishCommand Publish = new(
+        "news",
+        [new MessageContent("hello"u8.ToArray(), "text/plain")]
+    );
 
     [Fact]
     public void Ids_follow_each_other_whichever_member_is_asked()
@@ -20,7 +23,10 @@ public sealed class MemberTests
             trio.RunUntil(() => callers[^1].Result is not null);
         }
 
-        Assert.Equal(Enumerable.Range(1, 30).Select(i => (long)i), callers.Select(caller => caller.Result!.Value.First));
+        Assert.Equal(
+            Enumerable.Range(1, 30).Select(i => (long)i),
+            callers.Select(caller => caller.Result!.Value.First)
+        );
         Assert.All([1, 2, 3], id => Assert.InRange(trio[new MemberId(id)].View().IdsGiven, 28, 30));
     }
 
@@ -30,7 +36,10 @@ public sealed class MemberTests
         var trio = Elected();
         var callers = Enumerable.Range(0, 100).Select(_ => trio.Submit(trio.Leader, Next)).ToList();
         trio.RunUntil(() => callers.All(caller => caller.Result is not null));
-        Assert.Equal(Enumerable.Range(1, 100).Select(i => (long)i), callers.Select(caller => caller.Result!.Value.First));
+        Assert.Equal(
+            Enumerable.Range(1, 100).Select(i => (long)i),
+            callers.Select(caller => caller.Result!.Value.First)
+        );
     }
 
     [Fact]
@@ -238,7 +247,10 @@ public sealed class MemberTests
         TellLevel(trio, publisher, FeatureLevel.Known, OthersOf(publisher));
         var published = Enumerable.Range(0, 100).Select(_ => trio.Submit(publisher, Publish)).ToList();
         trio.RunUntil(() => published.All(caller => caller.Result is not null));
-        Assert.Equal(Enumerable.Range(1, 100).Select(i => (long)i), published.Select(caller => caller.Result!.Value.First));
+        Assert.Equal(
+            Enumerable.Range(1, 100).Select(i => (long)i),
+            published.Select(caller => caller.Result!.Value.First)
+        );
         Assert.Equal(101UL, trio[publisher].State.Position);
 
         trio.Kill(publisher);
@@ -301,14 +313,24 @@ public sealed class MemberTests
         StopForDays(trio, -300, -300, -300); // All clocks are set back: the cluster gets older from where it was.
         Assert.InRange(TimeSpan.FromMilliseconds(AgeOf(trio) - before).TotalDays, 0.5, 0.501);
         trio.RunFor(60_000);
-        Assert.InRange(TimeSpan.FromMilliseconds(AgeOf(trio) - before).TotalSeconds, (0.5 * 86_400) + 55, (0.5 * 86_400) + 90);
+        Assert.InRange(
+            TimeSpan.FromMilliseconds(AgeOf(trio) - before).TotalSeconds,
+            (0.5 * 86_400) + 55,
+            (0.5 * 86_400) + 90
+        );
     }
 
-    private static MemberId[] OthersOf(MemberId member) => [.. Enumerable.Range(1, 3).Select(id => new MemberId(id)).Where(id => id != member)];
+    private static MemberId[] OthersOf(MemberId member) =>
+        [.. Enumerable.Range(1, 3).Select(id => new MemberId(id)).Where(id => id != member)];
 
     /// <summary>Members have greeted another one, and told it what they know.</summary>
     private static void TellLevel(Trio trio, MemberId to, int level, params MemberId[] members) =>
-        Array.ForEach(members, member => trio.Post(to, new GreetedInput(new Hello(member, to, trio.Roster[member.Value]!.Mark, trio.Roster, Level: level))));
+        Array.ForEach(members, member =>
+            trio.Post(
+                to,
+                new GreetedInput(new Hello(member, to, trio.Roster[member.Value]!.Mark, trio.Roster, Level: level))
+            )
+        );
 
     /// <summary>All members stop, and start again when their clocks show so many days more.</summary>
     private static void StopForDays(Trio trio, params double[] days)

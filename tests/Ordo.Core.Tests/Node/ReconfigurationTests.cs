@@ -20,9 +20,17 @@ public sealed class ReconfigurationTests
     public void Members_change_once_all_that_stay_are_known_to_know_how()
     {
         var (stays, goes) = (Others[0], Others[1]);
-        Assert.Contains($"Member {stays} was not seen", RefusalOf(new MemberChange.Remove(goes.Value)), StringComparison.Ordinal);
+        Assert.Contains(
+            $"Member {stays} was not seen",
+            RefusalOf(new MemberChange.Remove(goes.Value)),
+            StringComparison.Ordinal
+        );
         Tell(stays, FeatureLevel.Topics);
-        Assert.Contains($"Member {stays} runs a version whose members cannot change", RefusalOf(new MemberChange.Remove(goes.Value)), StringComparison.Ordinal);
+        Assert.Contains(
+            $"Member {stays} runs a version whose members cannot change",
+            RefusalOf(new MemberChange.Remove(goes.Value)),
+            StringComparison.Ordinal
+        );
         Tell(stays, FeatureLevel.Members);
         Assert.Null(Ask(new MemberChange.Remove(goes.Value)).Failure);
         Assert.Equal(2, _trio[_trio.Leader].Roster.Seats.Count);
@@ -35,8 +43,16 @@ public sealed class ReconfigurationTests
         var silent = Others[0];
         _trio.CutOff.Add(silent);
         _trio.RunFor(2500);
-        Assert.Contains($"{silent} cannot be heard", RefusalOf(new MemberChange.Remove(Others[1].Value)), StringComparison.Ordinal);
-        Assert.Contains("is there with its directory", RefusalOf(new MemberChange.Replace(Others[1].Value)), StringComparison.Ordinal);
+        Assert.Contains(
+            $"{silent} cannot be heard",
+            RefusalOf(new MemberChange.Remove(Others[1].Value)),
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "is there with its directory",
+            RefusalOf(new MemberChange.Replace(Others[1].Value)),
+            StringComparison.Ordinal
+        );
         Assert.Null(Ask(new MemberChange.Replace(silent.Value)).Failure);
         Assert.True(_trio[_trio.Leader].Roster[silent.Value]!.IsAwaited);
     }
@@ -48,13 +64,23 @@ public sealed class ReconfigurationTests
         var asked = new Caller();
         _trio.Post(_trio.Follower, new ChangeInput(asked, new MemberChange.Remove(1)));
         _trio.RunUntil(() => asked.Failure is not null);
-        Assert.Equal(new Failure(FailureKind.NotDone, $"Member {_trio.Leader} leads, and this one does not. Send the request there."), asked.Failure);
+        Assert.Equal(
+            new Failure(
+                FailureKind.NotDone,
+                $"Member {_trio.Leader} leads, and this one does not. Send the request there."
+            ),
+            asked.Failure
+        );
 
         var (one, other) = (new Caller(), new Caller());
         _trio.Post(_trio.Leader, new ChangeInput(one, new MemberChange.Remove(Others[0].Value)));
         _trio.Post(_trio.Leader, new ChangeInput(other, new MemberChange.Remove(Others[1].Value)));
         _trio.RunUntil(() => one.Result is not null && other.Failure is not null);
-        Assert.Contains("Another change of the members is under way", other.Failure!.Value.Reason, StringComparison.Ordinal);
+        Assert.Contains(
+            "Another change of the members is under way",
+            other.Failure!.Value.Reason,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -88,7 +114,19 @@ public sealed class ReconfigurationTests
     }
 
     private void Tell(MemberId member, int level, bool isDamaged = false) =>
-        _trio.Post(_trio.Leader, new GreetedInput(new Hello(member, _trio.Leader, _trio.Roster[member.Value]!.Mark, _trio.Roster, Level: level, IsDamaged: isDamaged)));
+        _trio.Post(
+            _trio.Leader,
+            new GreetedInput(
+                new Hello(
+                    member,
+                    _trio.Leader,
+                    _trio.Roster[member.Value]!.Mark,
+                    _trio.Roster,
+                    Level: level,
+                    IsDamaged: isDamaged
+                )
+            )
+        );
 
     private string RefusalOf(MemberChange change)
     {

@@ -18,7 +18,11 @@ public sealed class StateComparisonTests
     {
         Hear(Two, at: 1, Other, own: 1);
         Hear(Three, at: 1, Other, own: 1);
-        Assert.Contains("member 2 and 3,", Assert.Throws<StateCorruptException>(() => Hear(Three, at: 1, Other, own: 1)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "member 2 and 3,",
+            Assert.Throws<StateCorruptException>(() => Hear(Three, at: 1, Other, own: 1)).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -52,5 +56,6 @@ public sealed class StateComparisonTests
         Hear(Two, at: 1, Other, own: 1);
     }
 
-    private void Hear(MemberId from, long at, StateHash hash, long own) => _comparison.Hear(from, new LogIndex(at), hash, new LogIndex(own), _state);
+    private void Hear(MemberId from, long at, StateHash hash, long own) =>
+        _comparison.Hear(from, new LogIndex(at), hash, new LogIndex(own), _state);
 }

@@ -23,7 +23,8 @@ internal sealed class Caller : ICommandCaller, IReadCaller
 }
 
 /// <summary>
-/// Three members on disks in memory that exchange messages at once, for tests of single rules; whole histories under faults belong to the simulator.
+/// Three members on disks in memory that exchange messages at once, for tests of single rules; whole histories under
+/// faults belong to the simulator.
 /// </summary>
 internal sealed class Trio
 {
@@ -34,17 +35,24 @@ internal sealed class Trio
 
     private readonly Guid _cluster;
     private readonly IReadOnlyDictionary<MemberId, MemoryDisk> _disks;
-    private readonly Dictionary<MemberId, (Member Member, MemberStorage Storage, SnapshotDuties Snapshots)> _running = [];
+    private readonly Dictionary<MemberId, (Member Member, MemberStorage Storage, SnapshotDuties Snapshots)> _running =
+    [];
     private readonly long _snapshotEveryBytes;
-    private readonly Dictionary<MemberId, List<MemberInput>> _inputs = Ids.ToDictionary(id => id, _ => new List<MemberInput>());
+    private readonly Dictionary<MemberId, List<MemberInput>> _inputs = Ids.ToDictionary(
+        id => id,
+        _ => new List<MemberInput>()
+    );
 
     public Trio(long snapshotEveryBytes = 16 * 1024 * 1024)
-        : this(Guid.NewGuid(), Ids.ToDictionary(id => id, _ => new MemoryDisk()), TimeSpan.Zero, snapshotEveryBytes)
-    {
-    }
+        : this(Guid.NewGuid(), Ids.ToDictionary(id => id, _ => new MemoryDisk()), TimeSpan.Zero, snapshotEveryBytes) { }
 
     /// <summary>Members over directories of a cluster, whose clocks are all off.</summary>
-    public Trio(Guid cluster, IReadOnlyDictionary<MemberId, MemoryDisk> disks, TimeSpan wrongBy, long snapshotEveryBytes = 16 * 1024 * 1024)
+    public Trio(
+        Guid cluster,
+        IReadOnlyDictionary<MemberId, MemoryDisk> disks,
+        TimeSpan wrongBy,
+        long snapshotEveryBytes = 16 * 1024 * 1024
+    )
     {
         _cluster = cluster;
         Roster = Roster.Formed(cluster, Ids.ToDictionary(id => id, _ => Guid.NewGuid()));
@@ -72,18 +80,18 @@ internal sealed class Trio
 
     public Member this[MemberId id] => _running[id].Member;
 
-    public MemberId Leader => _running.Keys.FirstOrDefault(id => !CutOff.Contains(id) && _running[id].Member.Order.Role == RaftRole.Leader);
+    public MemberId Leader =>
+        _running.Keys.FirstOrDefault(id => !CutOff.Contains(id) && _running[id].Member.Order.Role == RaftRole.Leader);
 
-    public MemberId Follower => _running.Keys.First(id => !CutOff.Contains(id) && _running[id].Member.Order.Role == RaftRole.Follower);
+    public MemberId Follower =>
+        _running.Keys.First(id => !CutOff.Contains(id) && _running[id].Member.Order.Role == RaftRole.Follower);
 
     public Roster Roster { get; }
 
     public void Start(MemberId id)
     {
         var storage = MemberStorage.Open(_disks[id], new LogIdentity(_cluster, id), new WalOptions(), random: 0);
-        while (!storage.Prepare())
-        {
-        }
+        while (!storage.Prepare()) { }
 
         var options = new MemberOptions
         {
@@ -99,13 +107,18 @@ internal sealed class Trio
             SnapshotEveryBytes = _snapshotEveryBytes,
             KeepEntries = 10,
         };
-        _running[id] = (new Member(options, storage.Recovered, (ulong)id.Value, Time(id)), storage, new SnapshotDuties(storage, storage.ReleaseUpTo, _inputs[id].Add));
+        _running[id] = (
+            new Member(options, storage.Recovered, (ulong)id.Value, Time(id)),
+            storage,
+            new SnapshotDuties(storage, storage.ReleaseUpTo, _inputs[id].Add)
+        );
     }
 
     /// <summary>How far the wall clock of a member is off.</summary>
     public Dictionary<MemberId, TimeSpan> WrongBy { get; }
 
-    private TurnTime Time(MemberId id) => new(new Instant(Now), Today + (Now / 1000) + (long)WrongBy.GetValueOrDefault(id).TotalMilliseconds);
+    private TurnTime Time(MemberId id) =>
+        new(new Instant(Now), Today + (Now / 1000) + (long)WrongBy.GetValueOrDefault(id).TotalMilliseconds);
 
     public void Kill(MemberId id)
     {
@@ -117,7 +130,8 @@ internal sealed class Trio
     public Caller Submit(MemberId id, Command command, SessionPlace? session = null, int deadlineMs = 5000)
     {
         var caller = new Caller();
-        _inputs[id].Add(new SubmitInput(caller, command, session, new Instant(Now) + TimeSpan.FromMilliseconds(deadlineMs)));
+        _inputs[id]
+            .Add(new SubmitInput(caller, command, session, new Instant(Now) + TimeSpan.FromMilliseconds(deadlineMs)));
         return caller;
     }
 

@@ -33,7 +33,12 @@ public sealed class AccessTests
     {
         var user = new AccessUser("shop", default, [new(Right.Take, "shop."), new(Right.Read, "")]);
         Assert.True(user.May(Right.Take, "shop.orders") && user.May(Right.Read, "other") && user.May(Right.None, ""));
-        Assert.False(user.May(Right.Admin, "shop.orders") || user.May(Right.Take, "shop") || user.May(Right.Take, "") || user.IsAdmin);
+        Assert.False(
+            user.May(Right.Admin, "shop.orders")
+                || user.May(Right.Take, "shop")
+                || user.May(Right.Take, "")
+                || user.IsAdmin
+        );
     }
 
     [Fact]
@@ -47,5 +52,6 @@ public sealed class AccessTests
         Assert.Equal(digest, Assert.Single(restored.Access.Users).Digest.ToArray());
     }
 
-    private CommandResult Set(string name, params AccessRule[] rules) => _driver.Apply(new SetAccessCommand(name, default, rules));
+    private CommandResult Set(string name, params AccessRule[] rules) =>
+        _driver.Apply(new SetAccessCommand(name, default, rules));
 }

@@ -98,7 +98,10 @@ public sealed class CheckpointTests
         Assert.Equal(CommandStatus.TopicsFull, _topics.Refused(Part(7, 0, "a part that is long")));
 
         _topics.Limit(new TopicLimits(MaxMessages: 2));
-        Assert.Equal(CommandStatus.TopicsFull, _topics.Refused(new PublishCommand("t", [new MessageContent(new byte[100])])));
+        Assert.Equal(
+            CommandStatus.TopicsFull,
+            _topics.Refused(new PublishCommand("t", [new MessageContent(new byte[100])]))
+        );
         Assert.Equal("1a 2b", _topics.Messages());
         Assert.Equal((3, 3), (_topics.Publish("c").Last, _topics.View.Last));
         Assert.Equal("2b 3c", _topics.Messages());
@@ -153,13 +156,18 @@ public sealed class CheckpointTests
         Assert.Equal(CommandStatus.Ok, Seal(8, parts: 1, offset: 1));
     }
 
-    private static CheckpointPartCommand Part(ulong upload, int part, string bytes) => new("t", upload, part, Encoding.ASCII.GetBytes(bytes));
+    private static CheckpointPartCommand Part(ulong upload, int part, string bytes) =>
+        new("t", upload, part, Encoding.ASCII.GetBytes(bytes));
 
-    private CommandStatus Seal(ulong upload, int parts, long offset) => _topics.Apply(new SealCheckpointCommand("t", upload, parts, offset)).Status;
+    private CommandStatus Seal(ulong upload, int parts, long offset) =>
+        _topics.Apply(new SealCheckpointCommand("t", upload, parts, offset)).Status;
 
     private (long Offset, string Parts) Newest(OrdoState? state = null)
     {
         var checkpoint = (state ?? _topics.State).Topics.FindCheckpoint("t")!;
-        return (checkpoint.Offset, string.Join('+', checkpoint.Parts.Select(part => Encoding.ASCII.GetString(part.Span))));
+        return (
+            checkpoint.Offset,
+            string.Join('+', checkpoint.Parts.Select(part => Encoding.ASCII.GetString(part.Span)))
+        );
     }
 }

@@ -9,16 +9,21 @@ public sealed class CommandCodecTests
     [Fact]
     public void Every_command_reads_back_as_it_was_written() =>
         Prop.ForAll(Generators.Envelopes.ToArbitrary(), envelope =>
-            CommandCodec.TryRead(Bytes(envelope), out var read) && IsSame(read, envelope)).CheckWithTestSeed();
+                CommandCodec.TryRead(Bytes(envelope), out var read) && IsSame(read, envelope)
+            )
+            .CheckWithTestSeed();
 
     [Fact]
     public void A_command_cut_short_or_with_something_behind_it_is_refused() =>
         Prop.ForAll(Generators.Envelopes.ToArbitrary(), envelope =>
-        {
-            var bytes = Bytes(envelope);
-            var cuts = Enumerable.Range(0, bytes.Length).Count(length => CommandCodec.TryRead(bytes.AsSpan(0, length), out _));
-            return cuts == 0 && !CommandCodec.TryRead([.. bytes, 0], out _);
-        }).CheckWithTestSeed();
+            {
+                var bytes = Bytes(envelope);
+                var cuts = Enumerable
+                    .Range(0, bytes.Length)
+                    .Count(length => CommandCodec.TryRead(bytes.AsSpan(0, length), out _));
+                return cuts == 0 && !CommandCodec.TryRead([.. bytes, 0], out _);
+            })
+            .CheckWithTestSeed();
 
     [Fact]
     public void Any_bytes_are_read_or_refused_and_what_is_read_can_be_written_again()
@@ -30,7 +35,10 @@ public sealed class CommandCodecTests
             var bytes = Generators.Damaged(random, Bytes(Generators.Envelope(random)));
             if (CommandCodec.TryRead(bytes, out var read))
             {
-                Assert.True(CommandCodec.TryRead(Bytes(read), out var again) && IsSame(again, read), $"seed {seed}, round {round}: {read}");
+                Assert.True(
+                    CommandCodec.TryRead(Bytes(read), out var again) && IsSame(again, read),
+                    $"seed {seed}, round {round}: {read}"
+                );
             }
         }
     }
@@ -38,39 +46,85 @@ public sealed class CommandCodecTests
     [Fact]
     public void The_bytes_are_those_of_the_format_document()
     {
-        AssertBytes("01" + "02" + "03" + "E807" + "02" + "01" + "0161" + "05" + "01" + "016B", new NextCommand("a", 5, true, "k"));
-        AssertBytes("01" + "02" + "03" + "E807" + "02" + "01" + "0161" + "01" + "00" + "00", new NextCommand("a", 1, false));
-        AssertBytes("01" + "02" + "03" + "E807" + "02" + "02" + "0161" + "0A" + "02" + "E807", new CreateSequenceCommand("a", 10, 2, 1000));
-        AssertBytes("01" + "02" + "03" + "E807" + "02" + "02" + "0161" + "00" + "01" + "00", new CreateSequenceCommand("a", 0));
+        AssertBytes(
+            "01" + "02" + "03" + "E807" + "02" + "01" + "0161" + "05" + "01" + "016B",
+            new NextCommand("a", 5, true, "k")
+        );
+        AssertBytes(
+            "01" + "02" + "03" + "E807" + "02" + "01" + "0161" + "01" + "00" + "00",
+            new NextCommand("a", 1, false)
+        );
+        AssertBytes(
+            "01" + "02" + "03" + "E807" + "02" + "02" + "0161" + "0A" + "02" + "E807",
+            new CreateSequenceCommand("a", 10, 2, 1000)
+        );
+        AssertBytes(
+            "01" + "02" + "03" + "E807" + "02" + "02" + "0161" + "00" + "01" + "00",
+            new CreateSequenceCommand("a", 0)
+        );
         AssertBytes("01" + "02" + "03" + "E807" + "02" + "03" + "0161", new RemoveSequenceCommand("a"));
         AssertBytes("01" + "02" + "03" + "E807" + "02" + "04" + "0161" + "E807", new SetKeyRetentionCommand("a", 1000));
         AssertBytes("01" + "02" + "03" + "E807" + "02" + "10", new OpenSessionCommand());
-        AssertBytes("01" + "02" + "03" + "E807" + "03070605" + "11" + "07", new CloseSessionCommand(7), new SessionPlace(7, 6, 5));
+        AssertBytes(
+            "01" + "02" + "03" + "E807" + "03070605" + "11" + "07",
+            new CloseSessionCommand(7),
+            new SessionPlace(7, 6, 5)
+        );
     }
 
     [Fact]
     public void The_bytes_of_commands_of_the_second_level_are_those_of_the_format_document()
     {
         AssertBytes("01" + "02" + "03" + "E807" + "02" + "20" + "02", new RaiseLevelCommand(2));
-        AssertTopicBytes("30" + "0161" + "01" + "016B" + "02" + "0174" + "03010203" + "00" + "00", new PublishCommand("a", [new MessageContent(new byte[] { 1, 2, 3 }, "t"), new MessageContent(default)], true, "k"));
-        AssertTopicBytes("31" + "0161" + "01" + "05" + "E807" + "00" + "01", new SetTopicCommand("a", new TopicLimits(5, 1000, OnlyCovered: true), Change: true));
+        AssertTopicBytes(
+            "30" + "0161" + "01" + "016B" + "02" + "0174" + "03010203" + "00" + "00",
+            new PublishCommand(
+                "a",
+                [new MessageContent(new byte[] { 1, 2, 3 }, "t"), new MessageContent(default)],
+                true,
+                "k"
+            )
+        );
+        AssertTopicBytes(
+            "31" + "0161" + "01" + "05" + "E807" + "00" + "01",
+            new SetTopicCommand("a", new TopicLimits(5, 1000, OnlyCovered: true), Change: true)
+        );
         AssertTopicBytes("32" + "0161", new RemoveTopicCommand("a"));
         AssertTopicBytes("33" + "0161" + "0172" + "07" + "00" + "09", new MoveReaderCommand("a", "r", 7, Id: 9));
         AssertTopicBytes("34" + "0161" + "07" + "00", new SkipMessageCommand("a", 7));
-        AssertTopicBytes("35" + "0161" + "0900000000000000" + "01" + "020506", new CheckpointPartCommand("a", 9, 1, new byte[] { 5, 6 }));
+        AssertTopicBytes(
+            "35" + "0161" + "0900000000000000" + "01" + "020506",
+            new CheckpointPartCommand("a", 9, 1, new byte[] { 5, 6 })
+        );
         AssertTopicBytes("36" + "0161" + "0900000000000000" + "02" + "07", new SealCheckpointCommand("a", 9, 2, 7));
     }
 
     [Fact]
     public void Commands_of_the_first_form_are_read_for_ever()
     {
-        AssertRead("01" + "02" + "03" + "E807" + "00" + "01" + "0161" + "05" + "01" + "016B", new NextCommand("a", 5, true, "k"));
-        AssertRead("01" + "02" + "03" + "E807" + "00" + "01" + "0161" + "01" + "00" + "00", new NextCommand("a", 1, false));
-        AssertRead("01" + "02" + "03" + "E807" + "00" + "02" + "0161" + "0A" + "02" + "E807", new CreateSequenceCommand("a", 10, 2, 1000));
-        AssertRead("01" + "02" + "03" + "E807" + "00" + "02" + "0161" + "00" + "01" + "00", new CreateSequenceCommand("a", 0));
+        AssertRead(
+            "01" + "02" + "03" + "E807" + "00" + "01" + "0161" + "05" + "01" + "016B",
+            new NextCommand("a", 5, true, "k")
+        );
+        AssertRead(
+            "01" + "02" + "03" + "E807" + "00" + "01" + "0161" + "01" + "00" + "00",
+            new NextCommand("a", 1, false)
+        );
+        AssertRead(
+            "01" + "02" + "03" + "E807" + "00" + "02" + "0161" + "0A" + "02" + "E807",
+            new CreateSequenceCommand("a", 10, 2, 1000)
+        );
+        AssertRead(
+            "01" + "02" + "03" + "E807" + "00" + "02" + "0161" + "00" + "01" + "00",
+            new CreateSequenceCommand("a", 0)
+        );
         AssertRead("01" + "02" + "03" + "E807" + "00" + "03" + "0161", new RemoveSequenceCommand("a"));
         AssertRead("01" + "02" + "03" + "E807" + "00" + "10", new OpenSessionCommand());
-        AssertRead("01" + "02" + "03" + "E807" + "01070605" + "11" + "07", new CloseSessionCommand(7), new SessionPlace(7, 6, 5));
+        AssertRead(
+            "01" + "02" + "03" + "E807" + "01070605" + "11" + "07",
+            new CloseSessionCommand(7),
+            new SessionPlace(7, 6, 5)
+        );
     }
 
     [Fact]
@@ -96,9 +150,19 @@ public sealed class CommandCodecTests
         Refused(origin, 0, null, new RaiseLevelCommand(1));
         Refused(origin, 0, null, new RaiseLevelCommand(FeatureLevel.Known + 1));
         Refused(origin, 0, null, new PublishCommand("a", []));
-        Refused(origin, 0, null, new PublishCommand("a", [new MessageContent(new byte[TopicRules.MaxMessageBytes + 1])]));
+        Refused(
+            origin,
+            0,
+            null,
+            new PublishCommand("a", [new MessageContent(new byte[TopicRules.MaxMessageBytes + 1])])
+        );
         Refused(origin, 0, null, new PublishCommand("a", [new MessageContent(new byte[1], "text\n")]));
-        Refused(origin, 0, null, new PublishCommand("a", [new MessageContent(new byte[600_000]), new MessageContent(new byte[600_000])]));
+        Refused(
+            origin,
+            0,
+            null,
+            new PublishCommand("a", [new MessageContent(new byte[600_000]), new MessageContent(new byte[600_000])])
+        );
         Refused(origin, 0, null, new SetTopicCommand("a", new TopicLimits(-1)));
         Refused(origin, 0, null, new MoveReaderCommand("a", "r", -1));
         Refused(origin, 0, null, new MoveReaderCommand("a", "", 1));
@@ -143,7 +207,8 @@ public sealed class CommandCodecTests
     [InlineData("01020300" + "060000" + "30" + "0161" + "01" + "00" + "01" + "010A" + "00")] // a new line as type
     [InlineData("01020300" + "060000" + "33" + "0161" + "00" + "01" + "00")] // a reader without a name
     [InlineData("01020300" + "060000" + "34" + "0161" + "00")] // offset 0
-    public void What_is_malformed_is_refused(string hex) => Assert.False(CommandCodec.TryRead(Convert.FromHexString(hex), out _));
+    public void What_is_malformed_is_refused(string hex) =>
+        Assert.False(CommandCodec.TryRead(Convert.FromHexString(hex), out _));
 
     [Fact]
     public void A_command_longer_than_the_limit_is_refused() =>
@@ -161,7 +226,13 @@ public sealed class CommandCodecTests
 
     private static void AssertTopicBytes(string hex, Command command)
     {
-        var envelope = new CommandEnvelope(new Origin(new MemberId(1), 2, 3), 1000, null, command, new Taken(2000, 128));
+        var envelope = new CommandEnvelope(
+            new Origin(new MemberId(1), 2, 3),
+            1000,
+            null,
+            command,
+            new Taken(2000, 128)
+        );
         var bytes = Bytes(envelope);
         Assert.Equal("01" + "02" + "03" + "E807" + "06" + "D00F" + "8001" + hex, Convert.ToHexString(bytes));
         Assert.True(CommandCodec.TryRead(bytes, out var read) && IsSame(read, envelope));
@@ -174,12 +245,20 @@ public sealed class CommandCodecTests
     }
 
     /// <summary>Compares the bytes, since some commands hold lists.</summary>
-    private static bool IsSame(CommandEnvelope one, CommandEnvelope other) => one.Command.GetType() == other.Command.GetType() && Bytes(one).AsSpan().SequenceEqual(Bytes(other));
+    private static bool IsSame(CommandEnvelope one, CommandEnvelope other) =>
+        one.Command.GetType() == other.Command.GetType() && Bytes(one).AsSpan().SequenceEqual(Bytes(other));
 
     private static byte[] Bytes(CommandEnvelope envelope)
     {
         var writer = new ByteWriter();
-        CommandCodec.Encode(writer, envelope.Origin, envelope.TimeMs, envelope.Session, envelope.Command, envelope.Taken);
+        CommandCodec.Encode(
+            writer,
+            envelope.Origin,
+            envelope.TimeMs,
+            envelope.Session,
+            envelope.Command,
+            envelope.Taken
+        );
         return writer.ToArray();
     }
 }

@@ -2,7 +2,9 @@ using Ordo.Machine;
 
 namespace Ordo.State.Tests;
 
-/// <summary>Feeds a state like one member does: it numbers the commands, stamps them, and checks that each is applied.</summary>
+/// <summary>
+/// Feeds a state like one member does: it numbers the commands, stamps them, and checks that each is applied.
+/// </summary>
 internal sealed class Driver(OrdoState state)
 {
     public const long Hour = 60 * 60 * 1000;
@@ -12,14 +14,10 @@ internal sealed class Driver(OrdoState state)
     private ulong _number = state.LastApplied(new MemberId(1)).Number;
 
     public Driver()
-        : this(new OrdoState())
-    {
-    }
+        : this(new OrdoState()) { }
 
     public Driver(StateLimits limits)
-        : this(new OrdoState(limits))
-    {
-    }
+        : this(new OrdoState(limits)) { }
 
     public OrdoState State { get; } = state;
 
@@ -82,7 +80,10 @@ internal static class Images
 
 internal static class Answers
 {
-    /// <summary>A sum over all that a state holds besides its clock and what was applied of each member: a refusal leaves it as it was.</summary>
+    /// <summary>
+    /// A sum over all that a state holds besides its clock and what was applied of each member: a refusal leaves it as
+    /// it was.
+    /// </summary>
     public static ulong Held(this OrdoState state)
     {
         var moving = new ContentHash();

@@ -21,7 +21,10 @@ internal static class Generators
             ? new SessionPlace(Number(random), lowest + (ulong)random.Below(2000), lowest)
             : null;
         var command = Command(random);
-        var taken = command.Level > FeatureLevel.First ? new Taken(random.Between(0, CommandCodec.MaxTimeMs), Offset(random)) : default;
+        var taken =
+            command.Level > FeatureLevel.First
+                ? new Taken(random.Between(0, CommandCodec.MaxTimeMs), Offset(random))
+                : default;
         return new CommandEnvelope(origin, random.Between(0, CommandCodec.MaxTimeMs), session, command, taken);
     }
 
@@ -56,51 +59,112 @@ internal static class Generators
         return [.. damaged];
     }
 
-    private static Command Command(SeededRandom random) => random.Below(23) switch
-    {
-        0 => new NextCommand(
-            Name(random), (int)random.Between(1, SequenceRules.MaxCount), random.Chance(0.5), random.Chance(0.5) ? Key(random) : null),
-        1 => new CreateSequenceCommand(
-            Name(random),
-            (long)(random.NextBits() >> (1 + random.Below(63))),
-            random.Between(1, SequenceRules.MaxStep),
-            random.Chance(0.5) ? random.Between(RequestKey.MinRetentionMs, RequestKey.MaxRetentionMs) : null),
-        2 => new RemoveSequenceCommand(Name(random)),
-        3 => new SetKeyRetentionCommand(Name(random), random.Between(RequestKey.MinRetentionMs, RequestKey.MaxRetentionMs)),
-        4 => new OpenSessionCommand(),
-        5 => new CloseSessionCommand(Number(random)),
-        6 => new RaiseLevelCommand(FeatureLevel.Known),
-        7 => new SetTopicCommand(Name(random), new TopicLimits(Offset(random), Offset(random), random.Between(0, CommandCodec.MaxTimeMs), random.Chance(0.5)), random.Chance(0.5)),
-        8 => new RemoveTopicCommand(Name(random)),
-        9 => new MoveReaderCommand(Name(random), Name(random), random.Chance(0.2) ? 0 : Offset(random), random.Chance(0.5)),
-        10 => new SkipMessageCommand(Name(random), Offset(random)),
-        11 => new CheckpointPartCommand(Name(random), random.NextBits(), random.Below(int.MaxValue), Bytes(random)),
-        12 => new SealCheckpointCommand(Name(random), random.NextBits(), 1 + random.Below(int.MaxValue), Offset(random)),
-        13 => new SetAccessCommand(
-            Name(random),
-            random.Chance(0.5) ? default : Enumerable.Range(0, AccessUser.DigestBytes).Select(_ => (byte)random.NextBits()).ToArray(),
-            [.. Enumerable.Range(0, random.Below(4)).Select(_ => new AccessRule((Right)(1 + random.Below(3)), random.Chance(0.3) ? "" : Name(random)))],
-            random.Chance(0.2)),
-        14 => new ReleaseCommand(random.Chance(0.2) ? "" : Name(random), Advance: random.Chance(0.5) ? 0 : Offset(random)),
-        15 => new ReleaseCommand(Name(random)) { Numbers = [.. Enumerable.Range(0, 1 + random.Below(3)).Select(_ => Key(random))] },
-        16 => new CreateRegisterCommand(
-            Name(random), "№ {yyyy}-{id:000}", new PeriodRule(PeriodKind.Year, random.Chance(0.5) ? 101 : 701), random.Chance(0.5), Offset(random) - 1,
-            random.Chance(0.5) ? random.Between(RequestKey.MinRetentionMs, RequestKey.MaxRetentionMs) : null, random.Chance(0.5) ? null : new Dictionary<string, long> { ["2026"] = Offset(random), ["2027"] = 0 }),
-        17 => new SetFormatCommand(Name(random), $"{Name(random)[..1]}{{yy}}{{id}}"),
-        18 => new IssueCommand(Name(random), PeriodRule.FirstDate.AddDays(random.Below(36_000)), 1 + random.Below(RegisterCommand.MaxCount), random.Chance(0.5) ? Key(random) : null),
-        19 => new VoidNumberCommand(Name(random), Key(random), "Papierstau, 2. Versuch: ©"),
-        20 => new ClosePeriodCommand(Name(random), "2026", random.Chance(0.5)),
-        21 => new ArchiveCommand(Name(random), random.Chance(0.5) ? "" : "2026", random.NextBits()),
-        _ => new PublishCommand(
-            Name(random),
-            [.. Enumerable.Range(0, 1 + random.Below(5)).Select(_ => new MessageContent(Bytes(random), random.Chance(0.5) ? "" : Key(random)))],
-            random.Chance(0.5),
-            random.Chance(0.5) ? Key(random) : null),
-    };
+    private static Command Command(SeededRandom random) =>
+        random.Below(23) switch
+        {
+            0 => new NextCommand(
+                Name(random),
+                (int)random.Between(1, SequenceRules.MaxCount),
+                random.Chance(0.5),
+                random.Chance(0.5) ? Key(random) : null
+            ),
+            1 => new CreateSequenceCommand(
+                Name(random),
+                (long)(random.NextBits() >> (1 + random.Below(63))),
+                random.Between(1, SequenceRules.MaxStep),
+                random.Chance(0.5) ? random.Between(RequestKey.MinRetentionMs, RequestKey.MaxRetentionMs) : null
+            ),
+            2 => new RemoveSequenceCommand(Name(random)),
+            3 => new SetKeyRetentionCommand(
+                Name(random),
+                random.Between(RequestKey.MinRetentionMs, RequestKey.MaxRetentionMs)
+            ),
+            4 => new OpenSessionCommand(),
+            5 => new CloseSessionCommand(Number(random)),
+            6 => new RaiseLevelCommand(FeatureLevel.Known),
+            7 => new SetTopicCommand(
+                Name(random),
+                new TopicLimits(
+                    Offset(random),
+                    Offset(random),
+                    random.Between(0, CommandCodec.MaxTimeMs),
+                    random.Chance(0.5)
+                ),
+                random.Chance(0.5)
+            ),
+            8 => new RemoveTopicCommand(Name(random)),
+            9 => new MoveReaderCommand(
+                Name(random),
+                Name(random),
+                random.Chance(0.2) ? 0 : Offset(random),
+                random.Chance(0.5)
+            ),
+            10 => new SkipMessageCommand(Name(random), Offset(random)),
+            11 => new CheckpointPartCommand(Name(random), random.NextBits(), random.Below(int.MaxValue), Bytes(random)),
+            12 => new SealCheckpointCommand(
+                Name(random),
+                random.NextBits(),
+                1 + random.Below(int.MaxValue),
+                Offset(random)
+            ),
+            13 => new SetAccessCommand(
+                Name(random),
+                random.Chance(0.5)
+                    ? default
+                    : Enumerable.Range(0, AccessUser.DigestBytes).Select(_ => (byte)random.NextBits()).ToArray(),
+                [
+                    .. Enumerable
+                        .Range(0, random.Below(4))
+                        .Select(_ => new AccessRule(
+                            (Right)(1 + random.Below(3)),
+                            random.Chance(0.3) ? "" : Name(random)
+                        )),
+                ],
+                random.Chance(0.2)
+            ),
+            14 => new ReleaseCommand(
+                random.Chance(0.2) ? "" : Name(random),
+                Advance: random.Chance(0.5) ? 0 : Offset(random)
+            ),
+            15 => new ReleaseCommand(Name(random))
+            {
+                Numbers = [.. Enumerable.Range(0, 1 + random.Below(3)).Select(_ => Key(random))],
+            },
+            16 => new CreateRegisterCommand(
+                Name(random),
+                "№ {yyyy}-{id:000}",
+                new PeriodRule(PeriodKind.Year, random.Chance(0.5) ? 101 : 701),
+                random.Chance(0.5),
+                Offset(random) - 1,
+                random.Chance(0.5) ? random.Between(RequestKey.MinRetentionMs, RequestKey.MaxRetentionMs) : null,
+                random.Chance(0.5) ? null : new Dictionary<string, long> { ["2026"] = Offset(random), ["2027"] = 0 }
+            ),
+            17 => new SetFormatCommand(Name(random), $"{Name(random)[..1]}{{yy}}{{id}}"),
+            18 => new IssueCommand(
+                Name(random),
+                PeriodRule.FirstDate.AddDays(random.Below(36_000)),
+                1 + random.Below(RegisterCommand.MaxCount),
+                random.Chance(0.5) ? Key(random) : null
+            ),
+            19 => new VoidNumberCommand(Name(random), Key(random), "Papierstau, 2. Versuch: ©"),
+            20 => new ClosePeriodCommand(Name(random), "2026", random.Chance(0.5)),
+            21 => new ArchiveCommand(Name(random), random.Chance(0.5) ? "" : "2026", random.NextBits()),
+            _ => new PublishCommand(
+                Name(random),
+                [
+                    .. Enumerable
+                        .Range(0, 1 + random.Below(5))
+                        .Select(_ => new MessageContent(Bytes(random), random.Chance(0.5) ? "" : Key(random))),
+                ],
+                random.Chance(0.5),
+                random.Chance(0.5) ? Key(random) : null
+            ),
+        };
 
     private static long Offset(SeededRandom random) => (long)Math.Min(Number(random), long.MaxValue);
 
-    private static byte[] Bytes(SeededRandom random) => [.. Enumerable.Range(0, random.Below(20)).Select(_ => (byte)random.NextBits())];
+    private static byte[] Bytes(SeededRandom random) =>
+        [.. Enumerable.Range(0, random.Below(20)).Select(_ => (byte)random.NextBits())];
 
     /// <summary>1 and above, of any length.</summary>
     private static ulong Number(SeededRandom random) => (random.NextBits() >> (1 + random.Below(63))) + 1;
@@ -108,8 +172,11 @@ internal static class Generators
     private static string Name(SeededRandom random) =>
         Text(random, SequenceName.MaxLength, () => NameCharacters[random.Below(NameCharacters.Length)]);
 
-    private static string Key(SeededRandom random) => Text(random, RequestKey.MaxLength, () => (char)random.Between('!', '~'));
+    private static string Key(SeededRandom random) =>
+        Text(random, RequestKey.MaxLength, () => (char)random.Between('!', '~'));
 
     private static string Text(SeededRandom random, int maxLength, Func<char> character) =>
-        string.Concat(Enumerable.Range(0, random.Chance(0.1) ? maxLength : 1 + random.Below(20)).Select(_ => character()));
+        string.Concat(
+            Enumerable.Range(0, random.Chance(0.1) ? maxLength : 1 + random.Below(20)).Select(_ => character())
+        );
 }

@@ -41,7 +41,10 @@ public sealed class ImageTests
                 {
                     var image = original.Image();
                     restored = Images.Load(restored.Image(), Traffic.Limits);
-                    Assert.True(image.AsSpan().SequenceEqual(restored.Image()), $"seed {seed}, step {step}: other bytes");
+                    Assert.True(
+                        image.AsSpan().SequenceEqual(restored.Image()),
+                        $"seed {seed}, step {step}: other bytes"
+                    );
                 }
 
                 var bytes = traffic.NextBytes();
@@ -71,7 +74,9 @@ public sealed class ImageTests
                 traffic.Saw(state.Apply(traffic.NextBytes()).Result);
             }
 
-            Assert.All(captured, each => Assert.True(each.Bytes.AsSpan().SequenceEqual(each.Image.Bytes()), $"seed {seed}"));
+            Assert.All(captured, each =>
+                Assert.True(each.Bytes.AsSpan().SequenceEqual(each.Image.Bytes()), $"seed {seed}")
+            );
         }
     }
 
@@ -100,7 +105,7 @@ public sealed class ImageTests
         for (var round = 0; round < 50; round++)
         {
             var loader = new StateLoader(Traffic.Limits);
-            for (var at = 0; at < image.Length;)
+            for (var at = 0; at < image.Length; )
             {
                 var length = Math.Min(image.Length - at, random.Below(random.Chance(0.5) ? 4 : 200));
                 loader.Feed(image.AsSpan(at, length));
@@ -140,7 +145,10 @@ public sealed class ImageTests
         var image = new OrdoState().Image();
         image[0] = StateImage.FormatVersion + 1;
         var thrown = Assert.Throws<StateCorruptException>(() => Images.Restore(image));
-        Assert.Equal($"The state image has format version {StateImage.FormatVersion + 1}; this program reads versions 2 to {StateImage.FormatVersion}.", thrown.Message);
+        Assert.Equal(
+            $"The state image has format version {StateImage.FormatVersion + 1}; this program reads versions 2 to {StateImage.FormatVersion}.",
+            thrown.Message
+        );
     }
 
     [Fact]
@@ -160,11 +168,21 @@ public sealed class ImageTests
     public void An_image_that_holds_more_than_the_limits_is_refused()
     {
         var state = Busy(seed: 1);
-        Assert.Throws<StateCorruptException>(() => Images.Load(state.Image(), Traffic.Limits with { MaxSequences = state.Sequences.Count - 1 }));
-        Assert.Throws<StateCorruptException>(() => Images.Load(state.Image(), Traffic.Limits with { MaxKeys = state.KeyCount - 1 }));
-        Assert.Throws<StateCorruptException>(() => Images.Load(state.Image(), Traffic.Limits with { MaxSessions = state.Sessions.Count - 1 }));
-        Assert.Throws<StateCorruptException>(() => Images.Load(state.Image(), Traffic.Limits with { MaxAnswers = state.Sessions.AnswerCount - 1 }));
-        Assert.Throws<StateCorruptException>(() => Images.Load(state.Image(), Traffic.Limits with { MaxTopics = state.Topics.Count - 1 }));
+        Assert.Throws<StateCorruptException>(() =>
+            Images.Load(state.Image(), Traffic.Limits with { MaxSequences = state.Sequences.Count - 1 })
+        );
+        Assert.Throws<StateCorruptException>(() =>
+            Images.Load(state.Image(), Traffic.Limits with { MaxKeys = state.KeyCount - 1 })
+        );
+        Assert.Throws<StateCorruptException>(() =>
+            Images.Load(state.Image(), Traffic.Limits with { MaxSessions = state.Sessions.Count - 1 })
+        );
+        Assert.Throws<StateCorruptException>(() =>
+            Images.Load(state.Image(), Traffic.Limits with { MaxAnswers = state.Sessions.AnswerCount - 1 })
+        );
+        Assert.Throws<StateCorruptException>(() =>
+            Images.Load(state.Image(), Traffic.Limits with { MaxTopics = state.Topics.Count - 1 })
+        );
     }
 
     [Fact]
@@ -216,16 +234,61 @@ public sealed class ImageTests
         driver.Apply(new RemoveSequenceCommand("c"));
 
         Assert.Equal(
-            "03" + // version
-            "19" + "01" + "0500000000000000" + "E803000000000000" + U64(driver.State.Hash.Chain) +
-            "15" + "02" + "01000000" + "0100000000000000" + "0500000000000000" +
-            "24" + "03" + "02" + "6162" + "0A00000000000000" + "0500000000000000" + "0F00000000000000" + "D007000000000000" +
-            "07" + "04" + "01" + "6B" + "05" + "0A" + "B817" +
-            "19" + "05" + "0200000000000000" + "E803000000000000" + "0600000000000000" +
-            "19" + "06" + "0700000000000000" + U64(Hash64.Of(Convert.FromHexString("01" + "026162" + "02" + "01" + "016B"))) + "01" + "00" + "2B" + "14" + "1E" + "0A" + "F02E" +
-            "13" + "07" + "0500000000000000" + "01" + "63" + "0600000000000000" +
-            "11" + "FF" + "0700000000000000" + U64(driver.State.Hash.Content),
-            Convert.ToHexString(driver.State.Image()));
+            "03"
+                + // version
+                "19"
+                + "01"
+                + "0500000000000000"
+                + "E803000000000000"
+                + U64(driver.State.Hash.Chain)
+                + "15"
+                + "02"
+                + "01000000"
+                + "0100000000000000"
+                + "0500000000000000"
+                + "24"
+                + "03"
+                + "02"
+                + "6162"
+                + "0A00000000000000"
+                + "0500000000000000"
+                + "0F00000000000000"
+                + "D007000000000000"
+                + "07"
+                + "04"
+                + "01"
+                + "6B"
+                + "05"
+                + "0A"
+                + "B817"
+                + "19"
+                + "05"
+                + "0200000000000000"
+                + "E803000000000000"
+                + "0600000000000000"
+                + "19"
+                + "06"
+                + "0700000000000000"
+                + U64(Hash64.Of(Convert.FromHexString("01" + "026162" + "02" + "01" + "016B")))
+                + "01"
+                + "00"
+                + "2B"
+                + "14"
+                + "1E"
+                + "0A"
+                + "F02E"
+                + "13"
+                + "07"
+                + "0500000000000000"
+                + "01"
+                + "63"
+                + "0600000000000000"
+                + "11"
+                + "FF"
+                + "0700000000000000"
+                + U64(driver.State.Hash.Content),
+            Convert.ToHexString(driver.State.Image())
+        );
     }
 
     [Fact]
@@ -233,7 +296,11 @@ public sealed class ImageTests
     {
         var driver = new Driver { TimeMs = 1000, Taken = new Taken(ClockMs: 2000, TopicRoom: 1000) };
         driver.Apply(new RaiseLevelCommand(2));
-        var publish = new PublishCommand("ab", [new MessageContent("x"u8.ToArray(), "t"), new MessageContent(default)], Key: "k");
+        var publish = new PublishCommand(
+            "ab",
+            [new MessageContent("x"u8.ToArray(), "t"), new MessageContent(default)],
+            Key: "k"
+        );
         driver.Apply(publish);
         driver.Apply(new SetTopicCommand("ab", new TopicLimits(5, 600, 7000), Change: true));
         driver.Apply(new MoveReaderCommand("ab", "r", 9));
@@ -243,38 +310,112 @@ public sealed class ImageTests
         driver.Apply(new CheckpointPartCommand("ab", 8, 0, "z"u8.ToArray()));
 
         var written = new ByteWriter();
-        written.Var(Hash64.Of(Convert.FromHexString("30" + "026162" + "01" + "016B" + "02" + "0174" + "0178" + "00" + "00")));
+        written.Var(
+            Hash64.Of(Convert.FromHexString("30" + "026162" + "01" + "016B" + "02" + "0174" + "0178" + "00" + "00"))
+        );
         var digest = Convert.ToHexString(written.Written);
         Assert.Equal(
-            "04" + // version
-            "19" + "01" + "0800000000000000" + "E803000000000000" + U64(driver.State.Hash.Chain) +
-            "15" + "02" + "01000000" + "0100000000000000" + "0800000000000000" +
-            "02" + "08" + "02" +
-            "2D" + "09" + "02" + "6162" + "0200000000000000" + "0100000000000000" + "0500000000000000" + "5802000000000000" + "581B000000000000" + "00" +
-            "09" + "0A" + "01" + "D00F" + "E807" + "0174" + "78" +
-            "07" + "0A" + "02" + "D00F" + "E807" + "00" +
-            Convert.ToHexString([(byte)(9 + (digest.Length / 2))]) + "0B" + "01" + "6B" + digest + "01" + "E88FB2A002" +
-            "0B" + "0C" + "0172" + "0900000000000000" +
-            "09" + "0D" + "0200000000000000" +
-            "0E" + "0E" + "0700000000000000" + "00000000" + "79" +
-            "11" + "0F" + "0700000000000000" + "0100000000000000" +
-            "0E" + "0E" + "0800000000000000" + "00000000" + "7A" +
-            "11" + "FF" + "0C00000000000000" + U64(driver.State.Hash.Content),
-            Convert.ToHexString(driver.State.Image()));
+            "04"
+                + // version
+                "19"
+                + "01"
+                + "0800000000000000"
+                + "E803000000000000"
+                + U64(driver.State.Hash.Chain)
+                + "15"
+                + "02"
+                + "01000000"
+                + "0100000000000000"
+                + "0800000000000000"
+                + "02"
+                + "08"
+                + "02"
+                + "2D"
+                + "09"
+                + "02"
+                + "6162"
+                + "0200000000000000"
+                + "0100000000000000"
+                + "0500000000000000"
+                + "5802000000000000"
+                + "581B000000000000"
+                + "00"
+                + "09"
+                + "0A"
+                + "01"
+                + "D00F"
+                + "E807"
+                + "0174"
+                + "78"
+                + "07"
+                + "0A"
+                + "02"
+                + "D00F"
+                + "E807"
+                + "00"
+                + Convert.ToHexString([(byte)(9 + (digest.Length / 2))])
+                + "0B"
+                + "01"
+                + "6B"
+                + digest
+                + "01"
+                + "E88FB2A002"
+                + "0B"
+                + "0C"
+                + "0172"
+                + "0900000000000000"
+                + "09"
+                + "0D"
+                + "0200000000000000"
+                + "0E"
+                + "0E"
+                + "0700000000000000"
+                + "00000000"
+                + "79"
+                + "11"
+                + "0F"
+                + "0700000000000000"
+                + "0100000000000000"
+                + "0E"
+                + "0E"
+                + "0800000000000000"
+                + "00000000"
+                + "7A"
+                + "11"
+                + "FF"
+                + "0C00000000000000"
+                + U64(driver.State.Hash.Content),
+            Convert.ToHexString(driver.State.Image())
+        );
     }
 
     private static string U64(ulong value) => Convert.ToHexString(BitConverter.GetBytes(value));
 
     private static (StateHash, ulong, long, int, int, int, int, long) Summary(OrdoState state) =>
-        (state.Hash, state.Position, state.TimeMs, state.Sequences.Count, state.KeyCount, state.Sessions.Count, state.Sessions.AnswerCount, state.Topics.Bytes);
+        (
+            state.Hash,
+            state.Position,
+            state.TimeMs,
+            state.Sequences.Count,
+            state.KeyCount,
+            state.Sessions.Count,
+            state.Sessions.AnswerCount,
+            state.Topics.Bytes
+        );
 
     /// <summary>A state with something of everything.</summary>
     private static OrdoState Busy(ulong seed)
     {
         var traffic = new Traffic(seed);
         var state = new OrdoState(Traffic.Limits);
-        while (state.Position < 200 || Math.Min(Math.Min(state.Sequences.Count, state.KeyCount), Math.Min(state.Sessions.Count, state.Sessions.AnswerCount)) < 2
-            || !state.Topics.List("", 100).Any(topic => topic is { Checkpoint: > 0, Readers.Count: > 0 }))
+        while (
+            state.Position < 200
+            || Math.Min(
+                Math.Min(state.Sequences.Count, state.KeyCount),
+                Math.Min(state.Sessions.Count, state.Sessions.AnswerCount)
+            ) < 2
+            || !state.Topics.List("", 100).Any(topic => topic is { Checkpoint: > 0, Readers.Count: > 0 })
+        )
         {
             traffic.Saw(state.Apply(traffic.NextBytes()).Result);
         }

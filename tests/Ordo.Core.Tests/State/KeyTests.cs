@@ -72,7 +72,10 @@ public sealed class KeyTests
         var set = _driver.Apply(new SetKeyRetentionCommand("a", 30 * Driver.Day));
         var after = _driver.Next(key: "after").KeyExpiresMs;
 
-        Assert.Equal((CommandStatus.Ok, 1, 1, 1, 30 * Driver.Day), (set.Status, set.Start, set.Step, set.Last, set.KeyRetentionMs));
+        Assert.Equal(
+            (CommandStatus.Ok, 1, 1, 1, 30 * Driver.Day),
+            (set.Status, set.Start, set.Step, set.Last, set.KeyRetentionMs)
+        );
         Assert.Equal((_driver.TimeMs + (7 * Driver.Day), _driver.TimeMs + (30 * Driver.Day)), (before, after));
         Assert.Equal(30 * Driver.Day, _driver.Sequence().KeyRetentionMs);
         Assert.Equal(CommandStatus.NotFound, _driver.Apply(new SetKeyRetentionCommand("b", 1000)).Status);

@@ -72,8 +72,15 @@ public sealed class LimitTests
     public void The_standard_limits_are_what_the_documents_say()
     {
         Assert.Equal(
-            new StateLimits { MaxSequences = 100_000, MaxKeys = 1_000_000, MaxSessions = 65_536, MaxAnswers = 1_048_576 },
-            StateLimits.Standard);
+            new StateLimits
+            {
+                MaxSequences = 100_000,
+                MaxKeys = 1_000_000,
+                MaxSessions = 65_536,
+                MaxAnswers = 1_048_576,
+            },
+            StateLimits.Standard
+        );
         Assert.Equal(24L * 60 * 60 * 1000, SessionTable.IdleMs);
     }
 
@@ -81,8 +88,11 @@ public sealed class LimitTests
     public void Taking_an_id_allocates_nothing()
     {
         var driver = new Driver();
-        var commands = Enumerable.Range(1, 2000)
-            .Select(number => driver.Encode(new Origin(new Machine.MemberId(1), 1, (ulong)number), new NextCommand("invoices")))
+        var commands = Enumerable
+            .Range(1, 2000)
+            .Select(number =>
+                driver.Encode(new Origin(new Machine.MemberId(1), 1, (ulong)number), new NextCommand("invoices"))
+            )
             .ToArray();
         foreach (var command in commands.AsSpan(0, 1000))
         {

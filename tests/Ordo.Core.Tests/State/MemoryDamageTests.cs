@@ -12,8 +12,27 @@ public sealed class MemoryDamageTests
         var random = new SeededRandom(seed);
         var records = RecordsInMemory.Of(Filled().State);
         Assert.Equal(
-            ["Answer", "Checkpoint", "ClockRow", "FormatRow", "KeyRecord", "LevelRow", "OriginRow", "PeriodRow", "RecordLog", "RegisterRow", "RemovedRow", "SequenceView", "SessionRow", "SortedDictionary`2", "SortedSet`1", "TopicRow", "VoidRow"],
-            records.Select(record => record.Type.Name).Distinct().Order());
+            [
+                "Answer",
+                "Checkpoint",
+                "ClockRow",
+                "FormatRow",
+                "KeyRecord",
+                "LevelRow",
+                "OriginRow",
+                "PeriodRow",
+                "RecordLog",
+                "RegisterRow",
+                "RemovedRow",
+                "SequenceView",
+                "SessionRow",
+                "SortedDictionary`2",
+                "SortedSet`1",
+                "TopicRow",
+                "VoidRow",
+            ],
+            records.Select(record => record.Type.Name).Distinct().Order()
+        );
 
         for (var index = 0; index < records.Count; index++)
         {
@@ -23,7 +42,10 @@ public sealed class MemoryDamageTests
                 var bit = random.Below(int.MaxValue);
                 RecordsInMemory.Of(state)[index].Flip(bit);
                 var image = state.Capture();
-                Assert.True(Throws(image.Verify) && Throws(() => image.Write(_ => { })), $"seed {seed}: bit {bit} of {records[index].Type.Name} {index}");
+                Assert.True(
+                    Throws(image.Verify) && Throws(() => image.Write(_ => { })),
+                    $"seed {seed}: bit {bit} of {records[index].Type.Name} {index}"
+                );
             }
         }
     }
@@ -96,7 +118,13 @@ public sealed class MemoryDamageTests
         driver.Next("c");
         driver.Apply(new RemoveSequenceCommand("c"));
         driver.Apply(new RaiseLevelCommand(FeatureLevel.Topics));
-        driver.Apply(new PublishCommand("t", [new MessageContent(new byte[20]), new MessageContent("hello"u8.ToArray(), "text/plain")], Key: "k"));
+        driver.Apply(
+            new PublishCommand(
+                "t",
+                [new MessageContent(new byte[20]), new MessageContent("hello"u8.ToArray(), "text/plain")],
+                Key: "k"
+            )
+        );
         driver.Apply(new MoveReaderCommand("t", "r", 2));
         driver.Apply(new SkipMessageCommand("t", 1));
         driver.Apply(new CheckpointPartCommand("t", 7, 0, new byte[10]));

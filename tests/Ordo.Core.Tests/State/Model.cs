@@ -3,8 +3,8 @@ using Ordo.Machine;
 namespace Ordo.State.Tests;
 
 /// <summary>
-/// The state as one would explain it: plain dictionaries, everything looked at afresh with each command, nothing incremental, nothing lazy.
-/// The real one must answer just the same.
+/// The state as one would explain it: plain dictionaries, everything looked at afresh with each command, nothing
+/// incremental, nothing lazy. The real one must answer just the same.
 /// </summary>
 internal sealed class Model(StateLimits limits)
 {
@@ -49,7 +49,9 @@ internal sealed class Model(StateLimits limits)
             : null;
 
     public CommandResult? Answer(ulong session, ulong number) =>
-        _sessions.TryGetValue(session, out var found) && found.Answers.TryGetValue(number, out var answer) ? answer.Result : null;
+        _sessions.TryGetValue(session, out var found) && found.Answers.TryGetValue(number, out var answer)
+            ? answer.Result
+            : null;
 
     private ApplyOutcome Judge(Origin origin)
     {
@@ -73,7 +75,9 @@ internal sealed class Model(StateLimits limits)
             }
         }
 
-        foreach (var (id, _) in _sessions.Where(session => TimeMs - session.Value.UsedMs > 24 * 60 * 60 * 1000).ToList())
+        foreach (
+            var (id, _) in _sessions.Where(session => TimeMs - session.Value.UsedMs > 24 * 60 * 60 * 1000).ToList()
+        )
         {
             _sessions.Remove(id);
         }
@@ -109,7 +113,12 @@ internal sealed class Model(StateLimits limits)
 
         if (session.Answers.TryGetValue(request.Number, out var answer))
         {
-            return answer.Request.IsSameAs(envelope.Command) ? answer.Result with { Repeated = true } : CommandResult.Of(CommandStatus.NumberReused);
+            return answer.Request.IsSameAs(envelope.Command)
+                ? answer.Result with
+                {
+                    Repeated = true,
+                }
+                : CommandResult.Of(CommandStatus.NumberReused);
         }
 
         if (_sessions.Values.Sum(each => each.Answers.Count) >= limits.MaxAnswers)
@@ -118,7 +127,15 @@ internal sealed class Model(StateLimits limits)
         }
 
         var result = Execute(envelope);
-        if (result.Status is not (CommandStatus.KeysFull or CommandStatus.SequencesFull or CommandStatus.SessionsFull or CommandStatus.TopicsFull))
+        if (
+            result.Status
+            is not (
+                CommandStatus.KeysFull
+                or CommandStatus.SequencesFull
+                or CommandStatus.SessionsFull
+                or CommandStatus.TopicsFull
+            )
+        )
         {
             session.Answers[request.Number] = (envelope.Command, result);
         }
@@ -126,17 +143,18 @@ internal sealed class Model(StateLimits limits)
         return result;
     }
 
-    private CommandResult Execute(CommandEnvelope envelope) => envelope.Command switch
-    {
-        NextCommand next => Next(next),
-        CreateSequenceCommand create => Create(create),
-        RemoveSequenceCommand remove => Remove(remove),
-        SetKeyRetentionCommand set => Set(set),
-        OpenSessionCommand => Open(),
-        CloseSessionCommand close => Close(close),
-        RaiseLevelCommand raise => Raise(raise),
-        var command => Topics.Execute(command, envelope.Taken, new Moment(Position, TimeMs), AreKeysFull),
-    };
+    private CommandResult Execute(CommandEnvelope envelope) =>
+        envelope.Command switch
+        {
+            NextCommand next => Next(next),
+            CreateSequenceCommand create => Create(create),
+            RemoveSequenceCommand remove => Remove(remove),
+            SetKeyRetentionCommand set => Set(set),
+            OpenSessionCommand => Open(),
+            CloseSessionCommand close => Close(close),
+            RaiseLevelCommand raise => Raise(raise),
+            var command => Topics.Execute(command, envelope.Taken, new Moment(Position, TimeMs), AreKeysFull),
+        };
 
     private CommandResult Raise(RaiseLevelCommand raise)
     {
@@ -150,7 +168,10 @@ internal sealed class Model(StateLimits limits)
         if (next.Key is not null && sequence is not null && sequence.Keys.TryGetValue(next.Key, out var known))
         {
             return known.Request == next
-                ? known.Answer with { KeyRepeated = true }
+                ? known.Answer with
+                {
+                    KeyRepeated = true,
+                }
                 : new CommandResult { Status = CommandStatus.KeyReused, KeyExpiresMs = known.Answer.KeyExpiresMs };
         }
 
@@ -174,7 +195,13 @@ internal sealed class Model(StateLimits limits)
             return CommandResult.Of(CommandStatus.SequencesFull);
         }
 
-        sequence ??= Sequences[next.Name] = new ModelSequence { Start = 1, Step = 1, Last = 0, RetentionMs = 7 * Driver.Day };
+        sequence ??= Sequences[next.Name] = new ModelSequence
+        {
+            Start = 1,
+            Step = 1,
+            Last = 0,
+            RetentionMs = 7 * Driver.Day,
+        };
         ForgetRemoved();
         return sequence.Take(next, TimeMs);
     }
@@ -190,7 +217,8 @@ internal sealed class Model(StateLimits limits)
         return CommandResult.Of(CommandStatus.Ok);
     }
 
-    private void ForgetRemoved() => Removed.RemoveRange(0, Math.Max(0, Sequences.Count + Removed.Count - limits.MaxSequences));
+    private void ForgetRemoved() =>
+        Removed.RemoveRange(0, Math.Max(0, Sequences.Count + Removed.Count - limits.MaxSequences));
 
     private CommandResult Set(SetKeyRetentionCommand set)
     {
@@ -218,11 +246,17 @@ internal sealed class Model(StateLimits limits)
             Last = create.Start - create.Step,
             RetentionMs = create.KeyRetentionMs ?? 7 * Driver.Day,
         };
-        var same = (sequence.Start, sequence.Step, sequence.RetentionMs) == (create.Start, create.Step, create.KeyRetentionMs ?? sequence.RetentionMs);
+        var same =
+            (sequence.Start, sequence.Step, sequence.RetentionMs)
+            == (create.Start, create.Step, create.KeyRetentionMs ?? sequence.RetentionMs);
         var before = Removed.Find(removed => removed.Name == create.Name);
         Removed.Remove(before);
         ForgetRemoved();
-        return sequence.Shown(same ? CommandStatus.Ok : CommandStatus.Differs) with { Existed = existed, First = before.NextId };
+        return sequence.Shown(same ? CommandStatus.Ok : CommandStatus.Differs) with
+        {
+            Existed = existed,
+            First = before.NextId,
+        };
     }
 
     private CommandResult Open()
@@ -236,9 +270,10 @@ internal sealed class Model(StateLimits limits)
         return new CommandResult { Status = CommandStatus.Ok, SessionId = Position };
     }
 
-    private CommandResult Close(CloseSessionCommand close) => _sessions.Remove(close.Id)
-        ? new CommandResult { Status = CommandStatus.Ok, SessionId = close.Id }
-        : CommandResult.Of(CommandStatus.SessionUnknown);
+    private CommandResult Close(CloseSessionCommand close) =>
+        _sessions.Remove(close.Id)
+            ? new CommandResult { Status = CommandStatus.Ok, SessionId = close.Id }
+            : CommandResult.Of(CommandStatus.SessionUnknown);
 
     internal sealed class ModelSequence
     {
@@ -257,7 +292,14 @@ internal sealed class Model(StateLimits limits)
         public Dictionary<string, (NextCommand Request, CommandResult Answer)> Keys { get; } = [];
 
         public CommandResult Shown(CommandStatus status) =>
-            new() { Status = status, Start = Start, Step = Step, Last = (long)Last, KeyRetentionMs = RetentionMs };
+            new()
+            {
+                Status = status,
+                Start = Start,
+                Step = Step,
+                Last = (long)Last,
+                KeyRetentionMs = RetentionMs,
+            };
 
         public CommandResult Take(NextCommand next, long timeMs)
         {

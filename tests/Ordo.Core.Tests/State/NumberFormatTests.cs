@@ -2,7 +2,9 @@ using Ordo.Machine;
 
 namespace Ordo.State.Tests;
 
-/// <summary>Numbers as people print them: which formats there are, what they give, and that no two numbers look alike.</summary>
+/// <summary>
+/// Numbers as people print them: which formats there are, what they give, and that no two numbers look alike.
+/// </summary>
 public sealed class NumberFormatTests
 {
     private static readonly PeriodRule Always = new(PeriodKind.None);
@@ -12,20 +14,21 @@ public sealed class NumberFormatTests
     private static readonly PeriodRule Monthly = new(PeriodKind.Month);
     private static readonly PeriodRule Daily = new(PeriodKind.Day);
 
-    public static TheoryData<string, PeriodRule, string, string> Printed => new()
-    {
-        { "INV-{yyyy}-{id:00000}", Yearly, "2026-12-31", "INV-2026-00017" },
-        { "INV-{yyyy}-{id:00000}", FromJuly, "2026-12-31", "INV-2026-00017" },
-        { "INV-{yyyy}-{id:00000}", FromJuly, "2027-06-30", "INV-2026-00017" },
-        { "INV-{yyyy}-{id:00000}", FromJuly, "2027-07-01", "INV-2027-00017" },
-        { "INV/{yyyy}-{end:yy}/{id:0000}", FromApril, "2027-03-31", "INV/2026-27/0017" }, // As tax laws of India have it.
-        { "FY{end:yyyy}-{id}", FromJuly, "2026-07-01", "FY2027-17" },
-        { "{id}/{end:yy}", FromJuly, "2099-12-31", "17/00" },
-        { "{yy}{MM}{id:000}", Monthly, "2026-02-03", "2602017" },
-        { "{yyyy}/{MM}/{id:0000}", Yearly, "2026-02-03", "2026/02/0017" },
-        { "{dd}.{MM}.{yyyy} Nr. {id}", Daily, "2026-02-03", "03.02.2026 Nr. 17" },
-        { "№ {id:000}", Always, "2026-02-03", "№ 017" },
-    };
+    public static TheoryData<string, PeriodRule, string, string> Printed =>
+        new()
+        {
+            { "INV-{yyyy}-{id:00000}", Yearly, "2026-12-31", "INV-2026-00017" },
+            { "INV-{yyyy}-{id:00000}", FromJuly, "2026-12-31", "INV-2026-00017" },
+            { "INV-{yyyy}-{id:00000}", FromJuly, "2027-06-30", "INV-2026-00017" },
+            { "INV-{yyyy}-{id:00000}", FromJuly, "2027-07-01", "INV-2027-00017" },
+            { "INV/{yyyy}-{end:yy}/{id:0000}", FromApril, "2027-03-31", "INV/2026-27/0017" }, // As tax laws of India have it.
+            { "FY{end:yyyy}-{id}", FromJuly, "2026-07-01", "FY2027-17" },
+            { "{id}/{end:yy}", FromJuly, "2099-12-31", "17/00" },
+            { "{yy}{MM}{id:000}", Monthly, "2026-02-03", "2602017" },
+            { "{yyyy}/{MM}/{id:0000}", Yearly, "2026-02-03", "2026/02/0017" },
+            { "{dd}.{MM}.{yyyy} Nr. {id}", Daily, "2026-02-03", "03.02.2026 Nr. 17" },
+            { "№ {id:000}", Always, "2026-02-03", "№ 017" },
+        };
 
     [Theory]
     [MemberData(nameof(Printed))]
@@ -77,7 +80,9 @@ public sealed class NumberFormatTests
         Assert.Equal(alike, NumberFormat.Of(other, Yearly).MayLookLike(NumberFormat.Of(one, Yearly)));
     }
 
-    /// <summary>Random formats and numbers: whatever two numbers of different periods or ids there are, their texts differ.</summary>
+    /// <summary>
+    /// Random formats and numbers: whatever two numbers of different periods or ids there are, their texts differ.
+    /// </summary>
     [Fact]
     public void No_two_numbers_look_alike()
     {
@@ -106,14 +111,23 @@ public sealed class NumberFormatTests
                 var format = begin.Year < 2050 || one.MayLookLike(other) ? one : other;
                 var id = random.Below(random.Chance(0.5) ? 20 : 300_000);
                 var text = format.FormOf(date).TextOf(id);
-                Assert.True(texts.TryAdd(text, (begin, id)) || texts[text] == (begin, id), $"seed {seed}: {text} is {texts[text]} and {(begin, id)}, {one} and {other}");
-                Assert.True(format.TryRead(text, out var like, out var readId) && (rule.BeginOf(like), readId) == (begin, id), $"seed {seed}: {text} of {format} reads as {like} {readId}");
+                Assert.True(
+                    texts.TryAdd(text, (begin, id)) || texts[text] == (begin, id),
+                    $"seed {seed}: {text} is {texts[text]} and {(begin, id)}, {one} and {other}"
+                );
+                Assert.True(
+                    format.TryRead(text, out var like, out var readId) && (rule.BeginOf(like), readId) == (begin, id),
+                    $"seed {seed}: {text} of {format} reads as {like} {readId}"
+                );
             }
         }
 
         string Draw()
         {
-            var parts = Enumerable.Range(0, 1 + random.Below(5)).Select(_ => pieces[random.Below(pieces.Length)]).ToList();
+            var parts = Enumerable
+                .Range(0, 1 + random.Below(5))
+                .Select(_ => pieces[random.Below(pieces.Length)])
+                .ToList();
             parts.Insert(random.Below(parts.Count + 1), random.Chance(0.5) ? "{id}" : "{id:0000}");
             return string.Concat(parts);
         }

@@ -26,11 +26,17 @@ public sealed class RecordLogTests
                     log.RemoveFirst();
                 }
 
-                Assert.True((log.Count, log.Bytes) == (kept.Count, kept.Sum(each => (long)each.Length)), $"seed {seed}, step {step}");
+                Assert.True(
+                    (log.Count, log.Bytes) == (kept.Count, kept.Sum(each => (long)each.Length)),
+                    $"seed {seed}, step {step}"
+                );
                 if (kept.Count > 0)
                 {
                     var at = random.Below(kept.Count);
-                    Assert.True(log[log.First + at].Span.SequenceEqual(kept.ElementAt(at)), $"seed {seed}, step {step}: message {at}");
+                    Assert.True(
+                        log[log.First + at].Span.SequenceEqual(kept.ElementAt(at)),
+                        $"seed {seed}, step {step}: message {at}"
+                    );
                 }
             }
         }

@@ -4,12 +4,13 @@ using System.Runtime.InteropServices;
 namespace Ordo.State.Tests;
 
 /// <summary>
-/// Finds every record that a state holds in memory, by walking all objects that can be reached from it: so a feature that comes later is
-/// covered without a word here. Each can have one bit flipped, as broken memory does.
+/// Finds every record that a state holds in memory, by walking all objects that can be reached from it: so a feature
+/// that comes later is covered without a word here. Each can have one bit flipped, as broken memory does.
 /// </summary>
 internal static class RecordsInMemory
 {
-    private const BindingFlags AllFields = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+    private const BindingFlags AllFields =
+        BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     /// <summary>What flips a bit, chosen by a number, in each record found; with the record's type.</summary>
     public static List<(Type Type, Action<int> Flip)> Of(OrdoState state)
@@ -52,7 +53,12 @@ internal static class RecordsInMemory
         }
     }
 
-    private static void Visit(object? value, Action<object> store, HashSet<object> seen, List<(Type, Action<int>)> found)
+    private static void Visit(
+        object? value,
+        Action<object> store,
+        HashSet<object> seen,
+        List<(Type, Action<int>)> found
+    )
     {
         switch (value)
         {
@@ -80,7 +86,9 @@ internal static class RecordsInMemory
         }
     }
 
-    /// <summary>What a topic holds besides its row and its keys: it is kept as bytes and numbers, whose types tell nothing.</summary>
+    /// <summary>
+    /// What a topic holds besides its row and its keys: it is kept as bytes and numbers, whose types tell nothing.
+    /// </summary>
     private static IEnumerable<(Type, Action<int>)> OfTopic(Topic topic)
     {
         foreach (var message in OfLog(topic.Messages))
@@ -95,17 +103,23 @@ internal static class RecordsInMemory
 
         foreach (var offset in topic.Skipped)
         {
-            yield return (topic.Skipped.GetType(), bit => _ = topic.Skipped.Remove(offset) && topic.Skipped.Add(offset ^ (1L << (bit % 64))));
+            yield return (topic.Skipped.GetType(), bit =>
+                _ = topic.Skipped.Remove(offset) && topic.Skipped.Add(offset ^ (1L << (bit % 64)))
+            );
         }
 
-        foreach (var part in topic.Checkpoints.Append(topic.Upload).OfType<Checkpoint>().SelectMany(each => each.Records))
+        foreach (
+            var part in topic.Checkpoints.Append(topic.Upload).OfType<Checkpoint>().SelectMany(each => each.Records)
+        )
         {
             yield return (typeof(Checkpoint), bit => FlipBit(part, bit));
         }
 
         foreach (var (at, sealedOne) in topic.Checkpoints.Index())
         {
-            yield return (typeof(Checkpoint), bit => topic.Checkpoints[at] = sealedOne with { Offset = sealedOne.Offset ^ (1L << (bit % 63)) });
+            yield return (typeof(Checkpoint), bit =>
+                topic.Checkpoints[at] = sealedOne with { Offset = sealedOne.Offset ^ (1L << (bit % 63)) }
+            );
         }
     }
 
@@ -118,7 +132,8 @@ internal static class RecordsInMemory
         }
     }
 
-    private static void FlipBit(ArraySegment<byte> bytes, int bit) => bytes[bit / 8 % bytes.Count] ^= (byte)(1 << (bit % 8));
+    private static void FlipBit(ArraySegment<byte> bytes, int bit) =>
+        bytes[bit / 8 % bytes.Count] ^= (byte)(1 << (bit % 8));
 
     private static object FlipField(object record, int bit)
     {
@@ -128,23 +143,26 @@ internal static class RecordsInMemory
         return record;
     }
 
-    private static object Flipped(object value, int bit) => value switch
-    {
-        byte number => (byte)(number ^ (1 << (bit % 8))),
-        TopicLimits limits => FlipField(limits, bit * 7),
-        bool flag => !flag,
-        long number => number ^ (1L << bit),
-        ulong number => number ^ (1UL << bit),
-        Machine.MemberId member => new Machine.MemberId(member.Value ^ (1 << (bit % 32))),
-        string text => string.Create(text.Length, text, (span, from) =>
+    private static object Flipped(object value, int bit) =>
+        value switch
         {
-            from.CopyTo(span);
-            span[bit / 7 % span.Length] ^= (char)(1 << (bit % 7));
-        }),
-        DateOnly day => DateOnly.FromDayNumber(day.DayNumber ^ (1 << (bit % 20))),
-        PeriodRule rule => rule with { YearBegins = rule.YearBegins ^ (1 << (bit % 20)) },
-        _ => throw new InvalidOperationException($"A record has a field of type {value.GetType()}, which this test must learn to flip."),
-    };
+            byte number => (byte)(number ^ (1 << (bit % 8))),
+            TopicLimits limits => FlipField(limits, bit * 7),
+            bool flag => !flag,
+            long number => number ^ (1L << bit),
+            ulong number => number ^ (1UL << bit),
+            Machine.MemberId member => new Machine.MemberId(member.Value ^ (1 << (bit % 32))),
+            string text => string.Create(text.Length, text, (span, from) =>
+            {
+                from.CopyTo(span);
+                span[bit / 7 % span.Length] ^= (char)(1 << (bit % 7));
+            }),
+            DateOnly day => DateOnly.FromDayNumber(day.DayNumber ^ (1 << (bit % 20))),
+            PeriodRule rule => rule with { YearBegins = rule.YearBegins ^ (1 << (bit % 20)) },
+            _ => throw new InvalidOperationException(
+                $"A record has a field of type {value.GetType()}, which this test must learn to flip."
+            ),
+        };
 
     private static IEnumerable<FieldInfo> Fields(Type type)
     {

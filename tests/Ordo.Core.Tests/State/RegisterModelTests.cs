@@ -2,7 +2,10 @@ using Ordo.Machine;
 
 namespace Ordo.State.Tests;
 
-/// <summary>Next, retry, void, archive, close and restart in every order, against a simple model: a list of all numbers ever given.</summary>
+/// <summary>
+/// Next, retry, void, archive, close and restart in every order, against a simple model: a list of all numbers ever
+/// given.
+/// </summary>
 public sealed class RegisterModelTests
 {
     private const string Name = "invoices";
@@ -34,24 +37,48 @@ public sealed class RegisterModelTests
         public void Go()
         {
             _driver.Apply(new RaiseLevelCommand(FeatureLevel.Registers));
-            _driver.Apply(new CreateRegisterCommand(Name, "INV-{yyyy}-{id:000}", new PeriodRule(PeriodKind.Year, 701), _chronological));
+            _driver.Apply(
+                new CreateRegisterCommand(
+                    Name,
+                    "INV-{yyyy}-{id:000}",
+                    new PeriodRule(PeriodKind.Year, 701),
+                    _chronological
+                )
+            );
             for (var step = 0; step < 300; step++)
             {
                 switch (random.Below(12))
                 {
-                    case 0: Void(); break;
-                    case 1 when random.Chance(0.3): Archive(); break;
-                    case 2 when random.Chance(0.3): Close(); break;
-                    case 3 when random.Chance(0.5): Restart(); break;
-                    default: Issue(); break;
+                    case 0:
+                        Void();
+                        break;
+                    case 1 when random.Chance(0.3):
+                        Archive();
+                        break;
+                    case 2 when random.Chance(0.3):
+                        Close();
+                        break;
+                    case 3 when random.Chance(0.5):
+                        Restart();
+                        break;
+                    default:
+                        Issue();
+                        break;
                 }
             }
 
             Restart();
-            var kept = _given.Where(number => number.Archived is null).OrderBy(number => number.Year).ThenBy(number => number.Text, StringComparer.Ordinal).ToList();
+            var kept = _given
+                .Where(number => number.Archived is null)
+                .OrderBy(number => number.Year)
+                .ThenBy(number => number.Text, StringComparer.Ordinal)
+                .ToList();
             Assert.Equal(
                 kept.Select(number => (number.Text, (DateOnly?)number.Date, number.Key ?? "", number.Reason)),
-                RegisterTests.Read(_driver.State, Name).Select(number => (number.Text, number.Date, number.Key, number.Reason)));
+                RegisterTests
+                    .Read(_driver.State, Name)
+                    .Select(number => (number.Text, number.Date, number.Key, number.Reason))
+            );
             Assert.Equal(kept.Count, _driver.State.Registers.Count);
         }
 
@@ -63,9 +90,15 @@ public sealed class RegisterModelTests
             var result = _driver.Apply(new IssueCommand(Name, date, count, key));
             if (key is not null && _given.Where(number => number.Key == key).ToList() is { Count: > 0 } before)
             {
-                var expected = before.Count != count ? CommandStatus.KeyReused : before.Exists(number => number.Reason is not null) ? CommandStatus.NumberVoid : CommandStatus.Ok;
+                var expected =
+                    before.Count != count ? CommandStatus.KeyReused
+                    : before.Exists(number => number.Reason is not null) ? CommandStatus.NumberVoid
+                    : CommandStatus.Ok;
                 Assert.Equal(expected, result.Status);
-                Assert.True(expected == CommandStatus.KeyReused || TextsOf(result).SequenceEqual(before.Select(number => number.Text)));
+                Assert.True(
+                    expected == CommandStatus.KeyReused
+                        || TextsOf(result).SequenceEqual(before.Select(number => number.Text))
+                );
                 return;
             }
 
@@ -77,7 +110,10 @@ public sealed class RegisterModelTests
 
             var ofYear = _given.Where(number => number.Year == year).ToList();
             var dated = _chronological && _last.GetValueOrDefault(year) > date ? _last[year] : date;
-            Assert.Equal(Enumerable.Range(ofYear.Count + 1, count).Select(id => $"INV-{year}-{id:000}"), TextsOf(result));
+            Assert.Equal(
+                Enumerable.Range(ofYear.Count + 1, count).Select(id => $"INV-{year}-{id:000}"),
+                TextsOf(result)
+            );
             Assert.Equal((CommandStatus.Ok, dated), (result.Status, result.Form!.Date));
             _last[year] = _last.GetValueOrDefault(year) > dated ? _last[year] : dated;
             _given.AddRange(TextsOf(result).Select(text => new Number(text, year, dated, key)));
@@ -92,19 +128,32 @@ public sealed class RegisterModelTests
 
             var number = _given[random.Below(_given.Count)];
             var result = _driver.Apply(new VoidNumberCommand(Name, number.Text, "reason"));
-            Assert.Equal(number.Archived is not null ? CommandStatus.NumberArchived : number.Reason is not null ? CommandStatus.NumberVoid : CommandStatus.Ok, result.Status);
+            Assert.Equal(
+                number.Archived is not null ? CommandStatus.NumberArchived
+                    : number.Reason is not null ? CommandStatus.NumberVoid
+                    : CommandStatus.Ok,
+                result.Status
+            );
             if (result.Status == CommandStatus.Ok)
             {
                 number.Reason = "reason";
-                var before = _given.LastOrDefault(other => other.Year == number.Year && (other.Reason is null || other.Archived is not null));
-                _last[number.Year] = before is null ? default : before.Archived is null ? before.Date : _last[number.Year]; // An archive is not opened for it.
+                var before = _given.LastOrDefault(other =>
+                    other.Year == number.Year && (other.Reason is null || other.Archived is not null)
+                );
+                _last[number.Year] =
+                    before is null ? default
+                    : before.Archived is null ? before.Date
+                    : _last[number.Year]; // An archive is not opened for it.
             }
         }
 
         /// <summary>Reads the register, lets something happen, and has removed what was read.</summary>
         private void Archive()
         {
-            var (position, written) = (_driver.State.Position, RegisterTests.Read(_driver.State, Name).ToDictionary(number => number.Text));
+            var (position, written) = (
+                _driver.State.Position,
+                RegisterTests.Read(_driver.State, Name).ToDictionary(number => number.Text)
+            );
             for (var between = random.Below(3); between > 0; between--)
             {
                 if (random.Chance(0.5))
@@ -118,7 +167,9 @@ public sealed class RegisterModelTests
             }
 
             var result = _driver.Apply(new ArchiveCommand(Name, "", position));
-            var changed = _given.Any(number => number.Reason is not null && written.TryGetValue(number.Text, out var seen) && seen.Reason is null);
+            var changed = _given.Any(number =>
+                number.Reason is not null && written.TryGetValue(number.Text, out var seen) && seen.Reason is null
+            );
             Assert.Equal(changed ? CommandStatus.RegisterChanged : CommandStatus.Ok, result.Status);
             foreach (var number in _given.Where(number => !changed && written.ContainsKey(number.Text)))
             {
@@ -143,6 +194,8 @@ public sealed class RegisterModelTests
         }
 
         private static IEnumerable<string> TextsOf(CommandResult result) =>
-            Enumerable.Range(0, (int)(result.Last - result.First + 1)).Select(at => result.Form!.TextOf(result.First + at));
+            Enumerable
+                .Range(0, (int)(result.Last - result.First + 1))
+                .Select(at => result.Form!.TextOf(result.First + at));
     }
 }

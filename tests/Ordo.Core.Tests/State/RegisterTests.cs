@@ -17,7 +17,10 @@ public sealed class RegisterTests
     [Fact]
     public void Each_year_counts_from_its_start_whatever_order_the_documents_come_in()
     {
-        Assert.Equal(["INV-2026-00001", "INV-2027-00001", "INV-2026-00002", "INV-2027-00002"], new[] { LastDay, NewYear, LastDay, NewYear }.Select(date => Text(Issue(date))));
+        Assert.Equal(
+            ["INV-2026-00001", "INV-2027-00001", "INV-2026-00002", "INV-2027-00002"],
+            new[] { LastDay, NewYear, LastDay, NewYear }.Select(date => Text(Issue(date)))
+        );
         Assert.Equal(["INV-2026-00003", "INV-2026-00004"], Texts(Issue(LastDay, count: 2)));
     }
 
@@ -63,7 +66,10 @@ public sealed class RegisterTests
         Issue(LastDay);
         Assert.Equal(CommandStatus.Ok, _driver.Apply(new SetFormatCommand("invoices", "RE-{yyyy}-{id}")).Status);
         Assert.Equal(["INV-2026-00002", "RE-2027-1"], new[] { LastDay, NewYear }.Select(date => Text(Issue(date))));
-        Assert.Equal(CommandStatus.FormatsClash, _driver.Apply(new SetFormatCommand("invoices", "RE-{id}-{yyyy}")).Status);
+        Assert.Equal(
+            CommandStatus.FormatsClash,
+            _driver.Apply(new SetFormatCommand("invoices", "RE-{id}-{yyyy}")).Status
+        );
         Assert.Equal(CommandStatus.BadFormat, _driver.Apply(new SetFormatCommand("invoices", "RE-{id}")).Status);
         Assert.Equal(["", "2027"], _driver.State.Registers.Describe("invoices")!.Formats.Select(format => format.From));
     }
@@ -78,8 +84,18 @@ public sealed class RegisterTests
     [Fact]
     public void A_period_can_begin_where_another_counter_ended()
     {
-        _driver.Apply(new CreateRegisterCommand("moved", "INV-{yyyy}-{id:00000}", new PeriodRule(PeriodKind.Year), Starts: new Dictionary<string, long> { ["2026"] = 1236 }));
-        Assert.Equal(["INV-2026-01236", "INV-2027-00001"], new[] { LastDay, NewYear }.Select(date => Text(Issue(date, "moved"))));
+        _driver.Apply(
+            new CreateRegisterCommand(
+                "moved",
+                "INV-{yyyy}-{id:00000}",
+                new PeriodRule(PeriodKind.Year),
+                Starts: new Dictionary<string, long> { ["2026"] = 1236 }
+            )
+        );
+        Assert.Equal(
+            ["INV-2026-01236", "INV-2027-00001"],
+            new[] { LastDay, NewYear }.Select(date => Text(Issue(date, "moved")))
+        );
     }
 
     [Fact]
@@ -155,7 +171,10 @@ public sealed class RegisterTests
 
         archived = _driver.State.Position;
         Void("INV-2026-00004");
-        Assert.Equal(CommandStatus.RegisterChanged, _driver.Apply(new ArchiveCommand("invoices", "2026", archived)).Status);
+        Assert.Equal(
+            CommandStatus.RegisterChanged,
+            _driver.Apply(new ArchiveCommand("invoices", "2026", archived)).Status
+        );
         Assert.Equal(1, _driver.Apply(new ArchiveCommand("invoices", "2026", _driver.State.Position)).Last);
         Assert.Equal(0, _driver.State.Registers.Count);
     }
@@ -173,7 +192,9 @@ public sealed class RegisterTests
     [Fact]
     public void A_period_can_be_used_up_archived_and_loaded()
     {
-        _driver.Apply(new CreateRegisterCommand("last", "{id}", new PeriodRule(PeriodKind.None), Start: long.MaxValue - 2));
+        _driver.Apply(
+            new CreateRegisterCommand("last", "{id}", new PeriodRule(PeriodKind.None), Start: long.MaxValue - 2)
+        );
         Assert.Equal(CommandStatus.Exhausted, Issue(LastDay, "last", count: 3).Status);
         Assert.Equal(long.MaxValue - 1, Issue(LastDay, "last", count: 2).Last);
         Assert.Equal(CommandStatus.Exhausted, Issue(LastDay, "last").Status);
@@ -184,10 +205,21 @@ public sealed class RegisterTests
     [Fact]
     public void Whoever_creates_it_again_with_another_start_hears_that_it_differs()
     {
-        var starts = new CreateRegisterCommand("invoices", "INV-{yyyy}-{id:00000}", new PeriodRule(PeriodKind.Year), Starts: new Dictionary<string, long> { ["2026"] = 1236 });
+        var starts = new CreateRegisterCommand(
+            "invoices",
+            "INV-{yyyy}-{id:00000}",
+            new PeriodRule(PeriodKind.Year),
+            Starts: new Dictionary<string, long> { ["2026"] = 1236 }
+        );
         Assert.Equal(CommandStatus.Differs, _driver.Apply(starts).Status);
         Assert.Equal(CommandStatus.Ok, _driver.Apply(starts with { Name = "moved" }).Status);
-        Assert.Equal((CommandStatus.Ok, true), (_driver.Apply(starts with { Name = "moved" }).Status, _driver.Apply(starts with { Name = "moved" }).Existed));
+        Assert.Equal(
+            (CommandStatus.Ok, true),
+            (
+                _driver.Apply(starts with { Name = "moved" }).Status,
+                _driver.Apply(starts with { Name = "moved" }).Existed
+            )
+        );
     }
 
     [Fact]
@@ -228,12 +260,23 @@ public sealed class RegisterTests
         restored.Apply(new ReleaseCommand("", Advance: 10)); // Nobody wants numbers to be left out of a register.
         Assert.Equal(CommandStatus.Restored, restored.Apply(new IssueCommand("invoices", LastDay)).Status);
 
-        Assert.Equal(CommandStatus.Ok, restored.Apply(new ReleaseCommand("invoices") { Numbers = ["INV-2026-00004", "INV-2027-00001"] }).Status);
+        Assert.Equal(
+            CommandStatus.Ok,
+            restored.Apply(new ReleaseCommand("invoices") { Numbers = ["INV-2026-00004", "INV-2027-00001"] }).Status
+        );
         Assert.Equal("INV-2026-00005", Text(restored.Apply(new IssueCommand("invoices", LastDay))));
         Assert.Equal("INV-2027-00002", Text(restored.Apply(new IssueCommand("invoices", NewYear))));
         Assert.Equal(
-            [("INV-2026-00002", true), ("INV-2026-00003", false), ("INV-2026-00004", false), ("INV-2026-00005", true), ("INV-2027-00001", false), ("INV-2027-00002", true)],
-            Register(restored).Skip(1).Select(number => (number.Text, number.Date is not null)));
+            [
+                ("INV-2026-00002", true),
+                ("INV-2026-00003", false),
+                ("INV-2026-00004", false),
+                ("INV-2026-00005", true),
+                ("INV-2027-00001", false),
+                ("INV-2027-00002", true),
+            ],
+            Register(restored).Skip(1).Select(number => (number.Text, number.Date is not null))
+        );
         restored.State.Capture().Verify();
     }
 
@@ -262,7 +305,10 @@ public sealed class RegisterTests
         driver.Apply(new IssueCommand("a", LastDay));
         Assert.Equal(CommandStatus.Ok, driver.State.Release(new ReleaseCommand("a") { Numbers = ["T2026-003"] }));
         Assert.Equal(["T2026-001", "T2026-002", "T2026-003"], Read(driver.State, "a").Select(number => number.Text));
-        Assert.Equal(CommandStatus.RegistersFull, driver.State.Release(new ReleaseCommand("a") { Numbers = ["T2026-3000"] }));
+        Assert.Equal(
+            CommandStatus.RegistersFull,
+            driver.State.Release(new ReleaseCommand("a") { Numbers = ["T2026-3000"] })
+        );
         driver.Apply(new ArchiveCommand("a", "", driver.State.Position));
         Assert.Equal(CommandStatus.Ok, driver.State.Release(new ReleaseCommand("a") { Numbers = ["T2026-3000"] }));
         Assert.Equal("T2026-3001", Text(driver.Apply(new IssueCommand("a", LastDay))));
@@ -273,30 +319,49 @@ public sealed class RegisterTests
     public void A_register_from_which_numbers_go_meanwhile_is_not_read_on()
     {
         Issue(LastDay, count: 5);
-        var first = _driver.State.Registers.Read("invoices", new RegisterQuery(), default, _driver.State.Position, limit: 3).Page!;
+        var first = _driver
+            .State.Registers.Read("invoices", new RegisterQuery(), default, _driver.State.Position, limit: 3)
+            .Page!;
         _driver.Apply(new ArchiveCommand("invoices", "", _driver.State.Position));
-        Assert.Equal(CommandStatus.RegisterChanged, _driver.State.Registers.Read("invoices", new RegisterQuery(), first.Next, _driver.State.Position, limit: 3).Status);
+        Assert.Equal(
+            CommandStatus.RegisterChanged,
+            _driver
+                .State.Registers.Read("invoices", new RegisterQuery(), first.Next, _driver.State.Position, limit: 3)
+                .Status
+        );
     }
 
     [Fact]
     public void The_register_is_read_in_pages_as_it_was_when_the_first_was_read()
     {
         Issue(LastDay, count: 5);
-        var first = _driver.State.Registers.Read("invoices", new RegisterQuery(), default, _driver.State.Position, limit: 3).Page!;
+        var first = _driver
+            .State.Registers.Read("invoices", new RegisterQuery(), default, _driver.State.Position, limit: 3)
+            .Page!;
         Issue(LastDay);
         Issue(NewYear);
         Void("INV-2026-00005");
-        var rest = _driver.State.Registers.Read("invoices", new RegisterQuery(), first.Next, _driver.State.Position, limit: 100).Page!;
+        var rest = _driver
+            .State.Registers.Read("invoices", new RegisterQuery(), first.Next, _driver.State.Position, limit: 100)
+            .Page!;
         Assert.Equal([1, 2, 3, 4, 5], first.Numbers.Concat(rest.Numbers).Select(number => number.Id));
         Assert.Null(rest.Numbers[^1].Reason);
-        Assert.Equal([3, 4], Register(query: new RegisterQuery("2026", FromId: 3, ToId: 4)).Select(number => number.Id));
-        Assert.Equal(["INV-2027-00001"], Register(query: new RegisterQuery(FromDate: NewYear)).Select(number => number.Text));
+        Assert.Equal(
+            [3, 4],
+            Register(query: new RegisterQuery("2026", FromId: 3, ToId: 4)).Select(number => number.Id)
+        );
+        Assert.Equal(
+            ["INV-2027-00001"],
+            Register(query: new RegisterQuery(FromDate: NewYear)).Select(number => number.Text)
+        );
     }
 
     internal static List<NumberView> Read(OrdoState state, string name, RegisterQuery? query = null)
     {
         var (numbers, place) = (new List<NumberView>(), default(RegisterPlace));
-        while (state.Registers.Read(name, query ?? new RegisterQuery(), place, state.Position, limit: 7).Page is { } page)
+        while (
+            state.Registers.Read(name, query ?? new RegisterQuery(), place, state.Position, limit: 7).Page is { } page
+        )
         {
             numbers.AddRange(page.Numbers);
             place = page.Next;
@@ -309,12 +374,16 @@ public sealed class RegisterTests
         return numbers;
     }
 
-    private List<NumberView> Register(Driver? driver = null, RegisterQuery? query = null) => Read((driver ?? _driver).State, "invoices", query);
+    private List<NumberView> Register(Driver? driver = null, RegisterQuery? query = null) =>
+        Read((driver ?? _driver).State, "invoices", query);
 
     private CommandResult Create(string name = "invoices", bool chronological = false) =>
-        _driver.Apply(new CreateRegisterCommand(name, "INV-{yyyy}-{id:00000}", new PeriodRule(PeriodKind.Year), chronological));
+        _driver.Apply(
+            new CreateRegisterCommand(name, "INV-{yyyy}-{id:00000}", new PeriodRule(PeriodKind.Year), chronological)
+        );
 
-    private CommandResult Issue(DateOnly date, string name = "invoices", int count = 1, string? key = null) => _driver.Apply(new IssueCommand(name, date, count, key));
+    private CommandResult Issue(DateOnly date, string name = "invoices", int count = 1, string? key = null) =>
+        _driver.Apply(new IssueCommand(name, date, count, key));
 
     private CommandResult Void(string number) => _driver.Apply(new VoidNumberCommand("invoices", number, "paper jam"));
 

@@ -1,6 +1,8 @@
 namespace Ordo.State.Tests;
 
-/// <summary>A state that begins again as another cluster's: nothing that was given since the backup may be given once more.</summary>
+/// <summary>
+/// A state that begins again as another cluster's: nothing that was given since the backup may be given once more.
+/// </summary>
 public sealed class RestoreTests
 {
     private const long Now = 1_800_000_000_000;
@@ -73,12 +75,18 @@ public sealed class RestoreTests
     public void One_that_cannot_go_on_keeps_all_waiting()
     {
         var restored = Restore();
-        Assert.Equal(CommandStatus.Exhausted, restored.Apply(new ReleaseCommand("", Advance: long.MaxValue / 10)).Status);
+        Assert.Equal(
+            CommandStatus.Exhausted,
+            restored.Apply(new ReleaseCommand("", Advance: long.MaxValue / 10)).Status
+        );
         Assert.Equal(CommandStatus.Exhausted, restored.Apply(new ReleaseCommand("a", Above: long.MaxValue)).Status);
         Assert.Equal(CommandStatus.Restored, restored.Next("a").Status);
     }
 
-    /// <summary>Whatever was given since the backup, to whom the backup knows or not: with the last ids in use nothing is given twice.</summary>
+    /// <summary>
+    /// Whatever was given since the backup, to whom the backup knows or not: with the last ids in use nothing is given
+    /// twice.
+    /// </summary>
     [Fact]
     public void No_id_is_given_twice_whatever_the_backup_has_missed()
     {
@@ -126,7 +134,10 @@ public sealed class RestoreTests
     public void A_refusal_that_a_session_keeps_is_in_snapshots()
     {
         var restored = Restore();
-        Assert.Equal(CommandStatus.Restored, restored.Apply(new NextCommand("a"), new SessionPlace(restored.OpenSession(), 1, 1)).Status);
+        Assert.Equal(
+            CommandStatus.Restored,
+            restored.Apply(new NextCommand("a"), new SessionPlace(restored.OpenSession(), 1, 1)).Status
+        );
         Assert.Equal(restored.State.Hash, Images.Restore(restored.State.Image()).Hash);
     }
 
@@ -149,7 +160,10 @@ public sealed class RestoreTests
         var (position, id) = (_driver.State.Position, _driver.State.Topics.Find("news")!.Id);
         var restored = Restore();
         Assert.True(restored.State.Position > position + (1UL << 50));
-        Assert.Equal(CommandStatus.SessionUnknown, restored.Apply(new NextCommand("a"), new SessionPlace(session, 1, 1)).Status);
+        Assert.Equal(
+            CommandStatus.SessionUnknown,
+            restored.Apply(new NextCommand("a"), new SessionPlace(session, 1, 1)).Status
+        );
         Assert.True(restored.State.Topics.Find("news")!.Id > id);
     }
 

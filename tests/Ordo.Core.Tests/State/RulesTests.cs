@@ -16,7 +16,10 @@ public sealed class RulesTests
     [InlineData("a\0")]
     [InlineData("a\n")]
     public void Bad_names_are_refused_in_one_line_that_says_what_is_allowed(string? name) =>
-        Assert.Equal("A sequence name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -", SequenceName.Check(name));
+        Assert.Equal(
+            "A sequence name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -",
+            SequenceName.Check(name)
+        );
 
     [Theory]
     [InlineData("!")]
@@ -46,11 +49,15 @@ public sealed class RulesTests
     public void Numbers_are_accepted_up_to_their_limits_and_not_beyond()
     {
         Assert.All([1L, 100_000], count => Assert.Null(SequenceRules.CheckCount(count)));
-        Assert.All([0L, -1, 100_001, long.MaxValue], count => Assert.Equal("A count must be 1 to 100000.", SequenceRules.CheckCount(count)));
+        Assert.All([0L, -1, 100_001, long.MaxValue], count =>
+            Assert.Equal("A count must be 1 to 100000.", SequenceRules.CheckCount(count))
+        );
         Assert.All([0, long.MaxValue], start => Assert.Null(SequenceRules.CheckStart(start)));
         Assert.Equal("A start must be 0 to 9223372036854775807.", SequenceRules.CheckStart(-1));
         Assert.All([1L, 1_000_000_000], step => Assert.Null(SequenceRules.CheckStep(step)));
-        Assert.All([0L, 1_000_000_001], step => Assert.Equal("A step must be 1 to 1000000000.", SequenceRules.CheckStep(step)));
+        Assert.All([0L, 1_000_000_001], step =>
+            Assert.Equal("A step must be 1 to 1000000000.", SequenceRules.CheckStep(step))
+        );
         Assert.All([1000L, 30 * Driver.Day], span => Assert.Null(RequestKey.CheckRetention(span)));
         Assert.All([999L, (30 * Driver.Day) + 1], span => Assert.NotNull(RequestKey.CheckRetention(span)));
     }

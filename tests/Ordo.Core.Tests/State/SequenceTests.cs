@@ -63,7 +63,10 @@ public sealed class SequenceTests
     public void Creating_the_same_again_is_fine_and_says_so()
     {
         var create = new CreateSequenceCommand("a", 5, 2);
-        Assert.Equal((CommandStatus.Ok, false), (_driver.Apply(create).Status, _driver.Apply(new RemoveSequenceCommand("b")).Existed));
+        Assert.Equal(
+            (CommandStatus.Ok, false),
+            (_driver.Apply(create).Status, _driver.Apply(new RemoveSequenceCommand("b")).Existed)
+        );
         _driver.Next(count: 3);
 
         var again = _driver.Apply(create);
@@ -101,7 +104,10 @@ public sealed class SequenceTests
     {
         _driver.Next();
         Assert.Equal(CommandStatus.Ok, _driver.Apply(new CreateSequenceCommand("a")).Status);
-        Assert.Equal(CommandStatus.Ok, _driver.Apply(new CreateSequenceCommand("a", 1, 1, RequestKey.DefaultRetentionMs)).Status);
+        Assert.Equal(
+            CommandStatus.Ok,
+            _driver.Apply(new CreateSequenceCommand("a", 1, 1, RequestKey.DefaultRetentionMs)).Status
+        );
     }
 
     [Fact]
@@ -168,5 +174,6 @@ public sealed class SequenceTests
         return (result.First, result.Last);
     }
 
-    private IEnumerable<string> Names(string after, int limit) => _driver.State.Sequences.List(after, limit).Select(info => info.Name);
+    private IEnumerable<string> Names(string after, int limit) =>
+        _driver.State.Sequences.List(after, limit).Select(info => info.Name);
 }

@@ -84,8 +84,14 @@ public sealed class SessionTests
         var id = _driver.OpenSession();
         Request(id, 5, 5);
 
-        Assert.Equal(CommandStatus.SessionWindow, _driver.State.Sessions.WouldRefuse(new SessionPlace(id, 6 + 1024, 6)));
-        Assert.Equal(CommandStatus.SessionWindow, _driver.State.Sessions.WouldRefuse(new SessionPlace(99, 6 + 1024, 6)));
+        Assert.Equal(
+            CommandStatus.SessionWindow,
+            _driver.State.Sessions.WouldRefuse(new SessionPlace(id, 6 + 1024, 6))
+        );
+        Assert.Equal(
+            CommandStatus.SessionWindow,
+            _driver.State.Sessions.WouldRefuse(new SessionPlace(99, 6 + 1024, 6))
+        );
         Assert.Equal(CommandStatus.AnswerDropped, _driver.State.Sessions.WouldRefuse(new SessionPlace(id, 4, 4)));
         Assert.Equal(CommandStatus.None, _driver.State.Sessions.WouldRefuse(new SessionPlace(id, 5, 5)));
         Assert.Equal(CommandStatus.None, _driver.State.Sessions.WouldRefuse(new SessionPlace(id, 6 + 1023, 6)));
@@ -185,10 +191,18 @@ public sealed class SessionTests
         var first = _driver.Apply(new NextCommand("a"), new SessionPlace(id, 1, 1));
         Command[] others =
         [
-            new NextCommand("b"), new NextCommand("a", 2), new NextCommand("a", 1, CreateIfMissing: false), new NextCommand("a", Key: "k"),
-            new RemoveSequenceCommand("a"), new CreateSequenceCommand("b"), new OpenSessionCommand(), new CloseSessionCommand(id),
+            new NextCommand("b"),
+            new NextCommand("a", 2),
+            new NextCommand("a", 1, CreateIfMissing: false),
+            new NextCommand("a", Key: "k"),
+            new RemoveSequenceCommand("a"),
+            new CreateSequenceCommand("b"),
+            new OpenSessionCommand(),
+            new CloseSessionCommand(id),
         ];
-        Assert.All(others, other => Assert.Equal(CommandResult.Of(CommandStatus.NumberReused), _driver.Apply(other, new SessionPlace(id, 1, 1))));
+        Assert.All(others, other =>
+            Assert.Equal(CommandResult.Of(CommandStatus.NumberReused), _driver.Apply(other, new SessionPlace(id, 1, 1)))
+        );
         Assert.Equal(first with { Repeated = true }, _driver.Apply(new NextCommand("a"), new SessionPlace(id, 1, 1)));
         Assert.Equal(["a"], _driver.State.Sequences.List("", 10).Select(sequence => sequence.Name));
     }
@@ -222,7 +236,10 @@ public sealed class SessionTests
 
         Assert.All([_driver, restored], driver =>
         {
-            var (first, second) = (driver.Apply(next, new SessionPlace(id, 1, 1)), driver.Apply(next, new SessionPlace(id, 2, 1)));
+            var (first, second) = (
+                driver.Apply(next, new SessionPlace(id, 1, 1)),
+                driver.Apply(next, new SessionPlace(id, 2, 1))
+            );
             Assert.Equal((true, false), (first.Repeated, first.KeyRepeated));
             Assert.Equal((true, true), (second.Repeated, second.KeyRepeated));
         });
@@ -233,8 +250,12 @@ public sealed class SessionTests
     {
         var id = _driver.OpenSession();
         var request = new SessionPlace(id, 1, 1);
-        var one = _driver.State.Apply(_driver.Encode(new Origin(new Machine.MemberId(2), 1, 1), new NextCommand("a"), request));
-        var two = _driver.State.Apply(_driver.Encode(new Origin(new Machine.MemberId(3), 1, 1), new NextCommand("a"), request));
+        var one = _driver.State.Apply(
+            _driver.Encode(new Origin(new Machine.MemberId(2), 1, 1), new NextCommand("a"), request)
+        );
+        var two = _driver.State.Apply(
+            _driver.Encode(new Origin(new Machine.MemberId(3), 1, 1), new NextCommand("a"), request)
+        );
 
         Assert.Equal(one.Result with { Repeated = true }, two.Result);
         Assert.Equal(1, _driver.Sequence().Last);

@@ -3,7 +3,9 @@ using Ordo.Machine;
 
 namespace Ordo.State.Tests;
 
-/// <summary>Topics as one would explain them: plain lists, everything counted afresh. The other half of <see cref="Model"/>.</summary>
+/// <summary>
+/// Topics as one would explain them: plain lists, everything counted afresh. The other half of <see cref="Model"/>.
+/// </summary>
 internal sealed class TopicModel(StateLimits limits)
 {
     private readonly SortedDictionary<string, Topic> _topics = new(StringComparer.Ordinal);
@@ -13,21 +15,53 @@ internal sealed class TopicModel(StateLimits limits)
     private long Bytes => _topics.Values.Sum(topic => topic.Bytes);
 
     /// <summary>All that readers see, as text.</summary>
-    public override string ToString() => string.Concat(_topics.Select(each => Line(
-        each.Key, each.Value.Id, each.Value.First, each.Value.Last, each.Value.Bytes, each.Value.Limits, each.Value.Readers, each.Value.Messages,
-        each.Value.Checkpoints.Count > 0 ? each.Value.Checkpoints[^1] : new Checkpoint(0, 0, []))));
+    public override string ToString() =>
+        string.Concat(
+            _topics.Select(each =>
+                Line(
+                    each.Key,
+                    each.Value.Id,
+                    each.Value.First,
+                    each.Value.Last,
+                    each.Value.Bytes,
+                    each.Value.Limits,
+                    each.Value.Readers,
+                    each.Value.Messages,
+                    each.Value.Checkpoints.Count > 0 ? each.Value.Checkpoints[^1] : new Checkpoint(0, 0, [])
+                )
+            )
+        );
 
     /// <summary>The same of the real topics.</summary>
-    public static string Shown(TopicTable topics) => string.Concat(topics.List("", 100).Select(view =>
-    {
-        var messages = topics.Read(view.Name, new TopicPlace(view.Id, view.First))?.Messages ?? [];
-        var checkpoint = topics.FindCheckpoint(view.Name);
-        Assert.Equal(view.Checkpoint, checkpoint?.Offset ?? 0);
-        return Line(
-            view.Name, view.Id, view.First, view.Last, view.Bytes, view.Limits, view.Readers,
-            messages.Select(each => new Message(each.Offset, each.TimeMs, 0, each.Type, each.Data.ToArray()) { IsSkipped = each.Skipped }),
-            new Checkpoint(0, view.Checkpoint, [.. (checkpoint?.Parts ?? []).Select(part => part.ToArray())]));
-    }));
+    public static string Shown(TopicTable topics) =>
+        string.Concat(
+            topics
+                .List("", 100)
+                .Select(view =>
+                {
+                    var messages = topics.Read(view.Name, new TopicPlace(view.Id, view.First))?.Messages ?? [];
+                    var checkpoint = topics.FindCheckpoint(view.Name);
+                    Assert.Equal(view.Checkpoint, checkpoint?.Offset ?? 0);
+                    return Line(
+                        view.Name,
+                        view.Id,
+                        view.First,
+                        view.Last,
+                        view.Bytes,
+                        view.Limits,
+                        view.Readers,
+                        messages.Select(each => new Message(each.Offset, each.TimeMs, 0, each.Type, each.Data.ToArray())
+                        {
+                            IsSkipped = each.Skipped,
+                        }),
+                        new Checkpoint(
+                            0,
+                            view.Checkpoint,
+                            [.. (checkpoint?.Parts ?? []).Select(part => part.ToArray())]
+                        )
+                    );
+                })
+        );
 
     public void Forget(long timeMs)
     {
@@ -41,8 +75,10 @@ internal sealed class TopicModel(StateLimits limits)
 
         for (var left = limits.MessagesSweptPerCommand; left > 0; left--)
         {
-            _topics.Values.Where(topic => topic.FirstMayGo && topic.IsTooOld(topic.Messages[0], timeMs))
-                .MinBy(topic => topic.Messages[0].TimeMs + topic.Limits.MaxAgeMs)?.Messages.RemoveAt(0);
+            _topics
+                .Values.Where(topic => topic.FirstMayGo && topic.IsTooOld(topic.Messages[0], timeMs))
+                .MinBy(topic => topic.Messages[0].TimeMs + topic.Limits.MaxAgeMs)
+                ?.Messages.RemoveAt(0);
         }
     }
 
@@ -69,9 +105,26 @@ internal sealed class TopicModel(StateLimits limits)
     }
 
     private static string Line(
-        string name, ulong id, long first, long last, long bytes, TopicLimits limits, IReadOnlyDictionary<string, long> readers, IEnumerable<Message> messages, Checkpoint checkpoint) =>
-        string.Create(CultureInfo.InvariantCulture, $"{name} {id} {first}..{last} {bytes} B {limits} readers {string.Join(' ', readers)} ")
-        + string.Join(' ', messages.Select(each => $"{each.Offset}@{each.ClockMs}:{each.Type}:{Convert.ToHexString(each.Data)}{(each.IsSkipped ? "!" : "")}"))
+        string name,
+        ulong id,
+        long first,
+        long last,
+        long bytes,
+        TopicLimits limits,
+        IReadOnlyDictionary<string, long> readers,
+        IEnumerable<Message> messages,
+        Checkpoint checkpoint
+    ) =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{name} {id} {first}..{last} {bytes} B {limits} readers {string.Join(' ', readers)} "
+        )
+        + string.Join(
+            ' ',
+            messages.Select(each =>
+                $"{each.Offset}@{each.ClockMs}:{each.Type}:{Convert.ToHexString(each.Data)}{(each.IsSkipped ? "!" : "")}"
+            )
+        )
         + $" checkpoint {checkpoint.Offset} {string.Join('+', checkpoint.Parts.Select(Convert.ToHexString))}\n";
 
     private static int VarLength(long value) => value < 0x80 ? 1 : 1 + VarLength(value >> 7);
@@ -85,7 +138,10 @@ internal sealed class TopicModel(StateLimits limits)
         if (publish.Key is not null && topic is not null && topic.Keys.TryGetValue(publish.Key, out var known))
         {
             return known.Request.IsSameAs(publish)
-                ? known.Answer with { KeyRepeated = true }
+                ? known.Answer with
+                {
+                    KeyRepeated = true,
+                }
                 : new CommandResult { Status = CommandStatus.KeyReused, KeyExpiresMs = known.Answer.KeyExpiresMs };
         }
 
@@ -99,7 +155,10 @@ internal sealed class TopicModel(StateLimits limits)
             return CommandResult.Of(CommandStatus.KeysFull);
         }
 
-        if ((topic is null && _topics.Count >= limits.MaxTopics) || !HasRoom(topic, publish, taken.TopicRoom, now.TimeMs))
+        if (
+            (topic is null && _topics.Count >= limits.MaxTopics)
+            || !HasRoom(topic, publish, taken.TopicRoom, now.TimeMs)
+        )
         {
             return CommandResult.Of(CommandStatus.TopicsFull);
         }
@@ -113,7 +172,15 @@ internal sealed class TopicModel(StateLimits limits)
             Step = 1,
             KeyExpiresMs = publish.Key is null ? 0 : now.TimeMs + (7 * Driver.Day),
         };
-        topic.Messages.AddRange(publish.Messages.Select(message => new Message(++topic.Last, taken.ClockMs, now.TimeMs, message.Type, message.Data.ToArray())));
+        topic.Messages.AddRange(
+            publish.Messages.Select(message => new Message(
+                ++topic.Last,
+                taken.ClockMs,
+                now.TimeMs,
+                message.Type,
+                message.Data.ToArray()
+            ))
+        );
         topic.Trim(now.TimeMs);
         Assert.True(Bytes <= taken.TopicRoom, "No room is exceeded.");
         if (publish.Key is not null)
@@ -135,7 +202,11 @@ internal sealed class TopicModel(StateLimits limits)
             going = 0;
         }
 
-        return HasRoom(topic, bytes + (24 * publish.Messages.Count) - (topic?.Messages.Take(going).Sum(each => each.Bytes) ?? 0), room);
+        return HasRoom(
+            topic,
+            bytes + (24 * publish.Messages.Count) - (topic?.Messages.Take(going).Sum(each => each.Bytes) ?? 0),
+            room
+        );
     }
 
     private bool HasRoom(Topic? topic, long bytes, long room)
@@ -170,7 +241,11 @@ internal sealed class TopicModel(StateLimits limits)
             topic.Trim(now.TimeMs);
         }
 
-        return new CommandResult { Status = topic.Limits == set.Limits ? CommandStatus.Ok : CommandStatus.Differs, Existed = true };
+        return new CommandResult
+        {
+            Status = topic.Limits == set.Limits ? CommandStatus.Ok : CommandStatus.Differs,
+            Existed = true,
+        };
     }
 
     private CommandStatus Move(Topic topic, MoveReaderCommand move)
@@ -229,11 +304,13 @@ internal sealed class TopicModel(StateLimits limits)
 
         public long First => Messages.Count > 0 ? Messages[0].Offset : Last + 1;
 
-        public long Bytes => Messages.Sum(each => each.Bytes) + Checkpoints.Sum(each => each.Bytes) + (Upload?.Bytes ?? 0);
+        public long Bytes =>
+            Messages.Sum(each => each.Bytes) + Checkpoints.Sum(each => each.Bytes) + (Upload?.Bytes ?? 0);
 
         public bool FirstMayGo => Messages.Count > 0 && MayGo(Messages[0]);
 
-        public bool IsTooOld(Message message, long timeMs) => Limits.MaxAgeMs > 0 && message.TimeMs + Limits.MaxAgeMs <= timeMs;
+        public bool IsTooOld(Message message, long timeMs) =>
+            Limits.MaxAgeMs > 0 && message.TimeMs + Limits.MaxAgeMs <= timeMs;
 
         public void Trim(long timeMs) => Messages.RemoveRange(0, Excess(0, 0, timeMs));
 
@@ -241,7 +318,11 @@ internal sealed class TopicModel(StateLimits limits)
         public int Excess(int added, long addedBytes, long timeMs)
         {
             var going = 0;
-            while (going < Messages.Count && MayGo(Messages[going]) && (IsTooMuch(going, added, addedBytes) || IsTooOld(Messages[going], timeMs)))
+            while (
+                going < Messages.Count
+                && MayGo(Messages[going])
+                && (IsTooMuch(going, added, addedBytes) || IsTooOld(Messages[going], timeMs))
+            )
             {
                 going++;
             }
@@ -295,13 +376,20 @@ internal sealed class TopicModel(StateLimits limits)
             return CommandStatus.Ok;
         }
 
-        private bool MayGo(Message message) => Checkpoints.Count == 0 ? !Limits.OnlyCovered : message.Offset <= Checkpoints[0].Offset;
+        private bool MayGo(Message message) =>
+            Checkpoints.Count == 0 ? !Limits.OnlyCovered : message.Offset <= Checkpoints[0].Offset;
 
         private bool IsTooMuch(int going, int added, long addedBytes)
         {
             var left = Messages.Count - going + added;
-            return left > 1 && ((Limits.MaxMessages > 0 && left > Limits.MaxMessages)
-                || (Limits.MaxBytes > 0 && Messages.Skip(going).Sum(each => each.Bytes) + addedBytes > Limits.MaxBytes));
+            return left > 1
+                && (
+                    (Limits.MaxMessages > 0 && left > Limits.MaxMessages)
+                    || (
+                        Limits.MaxBytes > 0
+                        && Messages.Skip(going).Sum(each => each.Bytes) + addedBytes > Limits.MaxBytes
+                    )
+                );
         }
     }
 
@@ -309,7 +397,8 @@ internal sealed class TopicModel(StateLimits limits)
     {
         public bool IsSkipped { get; set; }
 
-        public long Bytes { get; } = 1 + VarLength(Offset) + VarLength(ClockMs) + VarLength(TimeMs) + 1 + Type.Length + Data.Length;
+        public long Bytes { get; } =
+            1 + VarLength(Offset) + VarLength(ClockMs) + VarLength(TimeMs) + 1 + Type.Length + Data.Length;
     }
 
     private sealed record Checkpoint(ulong Id, long Offset, List<byte[]> Parts)

@@ -19,9 +19,17 @@ public sealed class TopicTests
     [Fact]
     public void A_message_has_its_type_and_the_clock_of_the_member_that_took_it()
     {
-        _topics.Apply(new PublishCommand("t", [new MessageContent("{}"u8.ToArray(), "application/json"), new MessageContent(default)]));
+        _topics.Apply(
+            new PublishCommand(
+                "t",
+                [new MessageContent("{}"u8.ToArray(), "application/json"), new MessageContent(default)]
+            )
+        );
         var messages = _topics.Read(1)!.Messages;
-        Assert.Equal([(1, 1000, "application/json", 2), (2, 1000, "", 0)], messages.Select(each => (each.Offset, each.TimeMs, each.Type, each.Data.Length)));
+        Assert.Equal(
+            [(1, 1000, "application/json", 2), (2, 1000, "", 0)],
+            messages.Select(each => (each.Offset, each.TimeMs, each.Type, each.Data.Length))
+        );
     }
 
     [Fact]
@@ -58,7 +66,10 @@ public sealed class TopicTests
         driver.Apply(new RaiseLevelCommand(FeatureLevel.Topics));
         Assert.Equal(CommandStatus.TopicsFull, driver.Apply(publish, request).Status);
         driver.Taken = new Taken(0, 1000);
-        Assert.Equal((CommandStatus.Ok, false), (driver.Apply(publish, request).Status, driver.State.Topics.Count == 0));
+        Assert.Equal(
+            (CommandStatus.Ok, false),
+            (driver.Apply(publish, request).Status, driver.State.Topics.Count == 0)
+        );
         Assert.True(driver.Apply(publish, request).Repeated);
         Assert.Equal(1, driver.State.Topics.Find("t")!.Last);
     }
@@ -66,10 +77,16 @@ public sealed class TopicTests
     [Fact]
     public void A_topic_that_is_missing_is_created_only_if_the_publication_says_so()
     {
-        Assert.Equal(CommandStatus.NotFound, _topics.Apply(new PublishCommand("t", [new MessageContent(default)], CreateIfMissing: false)).Status);
+        Assert.Equal(
+            CommandStatus.NotFound,
+            _topics.Apply(new PublishCommand("t", [new MessageContent(default)], CreateIfMissing: false)).Status
+        );
         Assert.Null(_topics.State.Topics.Find("t"));
         _topics.Publish("x");
-        Assert.Equal(2, _topics.Apply(new PublishCommand("t", [new MessageContent(default)], CreateIfMissing: false)).First);
+        Assert.Equal(
+            2,
+            _topics.Apply(new PublishCommand("t", [new MessageContent(default)], CreateIfMissing: false)).First
+        );
     }
 
     [Fact]
@@ -90,7 +107,10 @@ public sealed class TopicTests
     public void Another_publication_under_the_same_key_is_refused_and_the_keys_of_a_sequence_are_others()
     {
         var first = _topics.PublishTo("t", "k", "a");
-        Assert.Equal((CommandStatus.KeyReused, first.KeyExpiresMs), (_topics.PublishTo("t", "k", "b").Status, _topics.PublishTo("t", "k", "a", "a").KeyExpiresMs));
+        Assert.Equal(
+            (CommandStatus.KeyReused, first.KeyExpiresMs),
+            (_topics.PublishTo("t", "k", "b").Status, _topics.PublishTo("t", "k", "a", "a").KeyExpiresMs)
+        );
         Assert.False(_topics.PublishTo("u", "k", "a").Repeated);
         Assert.False(_topics.Driver.Next("t", key: "k").Repeated);
         Assert.Equal("1a", _topics.Messages());
@@ -99,7 +119,11 @@ public sealed class TopicTests
     [Fact]
     public void What_a_key_got_is_found_in_a_state_that_came_as_a_snapshot()
     {
-        var publish = new PublishCommand("t", [new MessageContent("a"u8.ToArray()), new MessageContent("b"u8.ToArray())], Key: "k");
+        var publish = new PublishCommand(
+            "t",
+            [new MessageContent("a"u8.ToArray()), new MessageContent("b"u8.ToArray())],
+            Key: "k"
+        );
         var answer = _topics.Apply(publish);
         var state = Images.Restore(_topics.State.Image());
 
@@ -115,7 +139,10 @@ public sealed class TopicTests
     {
         var topics = new TopicDriver(new StateLimits { MaxKeys = 1 });
         topics.PublishTo("t", "k", "a");
-        Assert.Equal(CommandStatus.KeysFull, topics.Refused(new PublishCommand("u", [new MessageContent(default)], Key: "l")));
+        Assert.Equal(
+            CommandStatus.KeysFull,
+            topics.Refused(new PublishCommand("u", [new MessageContent(default)], Key: "l"))
+        );
         Assert.Equal(CommandStatus.Ok, topics.Publish("b").Status);
     }
 
@@ -186,9 +213,15 @@ public sealed class TopicTests
         Assert.Equal((CommandStatus.Ok, false), Existed(_topics.Apply(new SetTopicCommand("t", default))));
         _topics.Publish("a", "b", "c");
         Assert.Equal((CommandStatus.Ok, true), Existed(_topics.Apply(new SetTopicCommand("t", default))));
-        Assert.Equal((CommandStatus.Differs, true), Existed(_topics.Apply(new SetTopicCommand("t", new TopicLimits(2)))));
+        Assert.Equal(
+            (CommandStatus.Differs, true),
+            Existed(_topics.Apply(new SetTopicCommand("t", new TopicLimits(2))))
+        );
         Assert.Equal("1a 2b 3c", _topics.Messages());
-        Assert.Equal((CommandStatus.Ok, true), Existed(_topics.Apply(new SetTopicCommand("t", new TopicLimits(2), Change: true))));
+        Assert.Equal(
+            (CommandStatus.Ok, true),
+            Existed(_topics.Apply(new SetTopicCommand("t", new TopicLimits(2), Change: true)))
+        );
         Assert.Equal("2b 3c", _topics.Messages());
         Assert.Equal(CommandStatus.NotFound, _topics.Refused(new SetTopicCommand("u", default, Change: true)));
 
@@ -247,7 +280,10 @@ public sealed class TopicTests
     {
         _topics.Publish("a", "b", "c");
         var page = _topics.State.Topics.Read("t", new TopicPlace(0, 1), limit: 2)!;
-        Assert.Equal((TopicPageKind.Messages, 2, new TopicPlace(_topics.View.Id, 3)), (page.Kind, page.Messages.Count, page.Next));
+        Assert.Equal(
+            (TopicPageKind.Messages, 2, new TopicPlace(_topics.View.Id, 3)),
+            (page.Kind, page.Messages.Count, page.Next)
+        );
         page = _topics.State.Topics.Read("t", page.Next, limit: 2)!;
         Assert.Equal((3, 4), (Assert.Single(page.Messages).Offset, page.Next.Next));
         Assert.Null(_topics.State.Topics.Read("t", page.Next));
@@ -328,8 +364,14 @@ public sealed class TopicTests
                 var result = topics.Apply(command);
                 traffic.Saw(command, result);
                 var isRefused = result.Status is not (CommandStatus.Ok or CommandStatus.CheckpointOld);
-                var hasMadeRoom = result.Status == CommandStatus.TopicsFull && topics.State.Topics.Bytes < bytes && topics.State.Topics.List("", 100).Any(view => view.Checkpoint > 0);
-                Assert.True(!isRefused || hasMadeRoom || before == topics.State.Held(), $"seed {seed}, step {step}: {command} gave {result.Status}");
+                var hasMadeRoom =
+                    result.Status == CommandStatus.TopicsFull
+                    && topics.State.Topics.Bytes < bytes
+                    && topics.State.Topics.List("", 100).Any(view => view.Checkpoint > 0);
+                Assert.True(
+                    !isRefused || hasMadeRoom || before == topics.State.Held(),
+                    $"seed {seed}, step {step}: {command} gave {result.Status}"
+                );
             }
         }
     }
@@ -377,7 +419,13 @@ internal sealed class TopicDriver
     public CommandResult Publish(params string[] messages) => PublishTo("t", key: null, messages);
 
     public CommandResult PublishTo(string topic, string? key, params string[] messages) =>
-        Apply(new PublishCommand(topic, [.. messages.Select(each => new MessageContent(Encoding.ASCII.GetBytes(each)))], Key: key));
+        Apply(
+            new PublishCommand(
+                topic,
+                [.. messages.Select(each => new MessageContent(Encoding.ASCII.GetBytes(each)))],
+                Key: key
+            )
+        );
 
     public void Limit(TopicLimits limits)
     {
@@ -396,7 +444,10 @@ internal sealed class TopicDriver
         parts = parts is [] ? ["state"] : parts;
         foreach (var (at, part) in parts.Index())
         {
-            Assert.Equal(CommandStatus.Ok, Apply(new CheckpointPartCommand("t", _upload, at, Encoding.ASCII.GetBytes(part))).Status);
+            Assert.Equal(
+                CommandStatus.Ok,
+                Apply(new CheckpointPartCommand("t", _upload, at, Encoding.ASCII.GetBytes(part))).Status
+            );
         }
 
         return Apply(new SealCheckpointCommand("t", _upload, parts.Length, offset)).Status;
@@ -405,6 +456,11 @@ internal sealed class TopicDriver
     public TopicPage? Read(long from) => State.Topics.Read("t", new TopicPlace(0, from));
 
     /// <summary>All messages that are kept, each behind its offset.</summary>
-    public string Messages(string topic = "t") => string.Join(' ', (State.Topics.Read(topic, new TopicPlace(0, State.Topics.Find(topic)!.First))?.Messages ?? [])
-        .Select(each => $"{each.Offset}{Encoding.ASCII.GetString(each.Data.Span)}{(each.Skipped ? "!" : "")}"));
+    public string Messages(string topic = "t") =>
+        string.Join(
+            ' ',
+            (State.Topics.Read(topic, new TopicPlace(0, State.Topics.Find(topic)!.First))?.Messages ?? []).Select(
+                each => $"{each.Offset}{Encoding.ASCII.GetString(each.Data.Span)}{(each.Skipped ? "!" : "")}"
+            )
+        );
 }

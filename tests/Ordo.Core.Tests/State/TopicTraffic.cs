@@ -2,7 +2,10 @@ using Ordo.Machine;
 
 namespace Ordo.State.Tests;
 
-/// <summary>Random commands on a few topics: small rooms, limits that are reached, checkpoints whose parts come in order or do not.</summary>
+/// <summary>
+/// Random commands on a few topics: small rooms, limits that are reached, checkpoints whose parts come in order or do
+/// not.
+/// </summary>
 internal sealed class TopicTraffic(ulong seed)
 {
     private readonly SeededRandom _random = new(~seed);
@@ -20,17 +23,28 @@ internal sealed class TopicTraffic(ulong seed)
         }
     }
 
-    public Command Command() => _random.Below(40) switch
-    {
-        0 => new RaiseLevelCommand(FeatureLevel.Topics),
-        1 when _random.Chance(0.3) => new RemoveTopicCommand(Name()),
-        < 5 => new SetTopicCommand(Name(), Limits(), _random.Chance(0.7)),
-        < 9 => new MoveReaderCommand(Name(), Name(), _random.Chance(0.2) ? 0 : Offset(), _random.Chance(0.3)),
-        < 12 => new SkipMessageCommand(Name(), Offset()),
-        < 19 => new CheckpointPartCommand(Name(), Upload(), _random.Chance(0.7) ? 0 : 1 + _random.Below(2), Bytes(80)),
-        < 24 => new SealCheckpointCommand(Name(), Upload(), _random.Chance(0.8) ? 1 : 2, Offset()),
-        _ => new PublishCommand(Name(), [.. Enumerable.Range(0, 1 + _random.Below(4)).Select(_ => Message())], _random.Chance(0.8), _random.Chance(0.3) ? Name() : null),
-    };
+    public Command Command() =>
+        _random.Below(40) switch
+        {
+            0 => new RaiseLevelCommand(FeatureLevel.Topics),
+            1 when _random.Chance(0.3) => new RemoveTopicCommand(Name()),
+            < 5 => new SetTopicCommand(Name(), Limits(), _random.Chance(0.7)),
+            < 9 => new MoveReaderCommand(Name(), Name(), _random.Chance(0.2) ? 0 : Offset(), _random.Chance(0.3)),
+            < 12 => new SkipMessageCommand(Name(), Offset()),
+            < 19 => new CheckpointPartCommand(
+                Name(),
+                Upload(),
+                _random.Chance(0.7) ? 0 : 1 + _random.Below(2),
+                Bytes(80)
+            ),
+            < 24 => new SealCheckpointCommand(Name(), Upload(), _random.Chance(0.8) ? 1 : 2, Offset()),
+            _ => new PublishCommand(
+                Name(),
+                [.. Enumerable.Range(0, 1 + _random.Below(4)).Select(_ => Message())],
+                _random.Chance(0.8),
+                _random.Chance(0.3) ? Name() : null
+            ),
+        };
 
     private string Name() => _random.Chance(0.7) ? "a" : ((char)('a' + _random.Below(5))).ToString();
 
@@ -41,11 +55,15 @@ internal sealed class TopicTraffic(ulong seed)
     private TopicLimits Limits()
     {
         var limits = new TopicLimits(
-            _random.Chance(0.5) ? 0 : 1 + _random.Below(9), _random.Chance(0.5) ? 0 : _random.Between(1, 300), _random.Chance(0.5) ? 0 : _random.Between(1, 3000));
+            _random.Chance(0.5) ? 0 : 1 + _random.Below(9),
+            _random.Chance(0.5) ? 0 : _random.Between(1, 300),
+            _random.Chance(0.5) ? 0 : _random.Between(1, 3000)
+        );
         return limits with { OnlyCovered = limits.MaxBytes % 5 == 1 };
     }
 
     private MessageContent Message() => new(Bytes(50), _random.Chance(0.5) ? "" : "text/plain");
 
-    private byte[] Bytes(int most) => [.. Enumerable.Repeat((byte)_random.Below(3), _random.Chance(0.3) ? 1 : _random.Below(most))];
+    private byte[] Bytes(int most) =>
+        [.. Enumerable.Repeat((byte)_random.Below(3), _random.Chance(0.3) ? 1 : _random.Below(most))];
 }

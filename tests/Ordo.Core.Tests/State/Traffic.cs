@@ -3,8 +3,8 @@ using Ordo.Machine;
 namespace Ordo.State.Tests;
 
 /// <summary>
-/// A random stream of commands that meets itself: few names, keys and sessions, retries, old and new boots, time that creeps, jumps and
-/// turns back, so that every branch of the state is taken often.
+/// A random stream of commands that meets itself: few names, keys and sessions, retries, old and new boots, time that
+/// creeps, jumps and turns back, so that every branch of the state is taken often.
 /// </summary>
 internal sealed class Traffic(ulong seed, bool ofTopics = false)
 {
@@ -17,17 +17,18 @@ internal sealed class Traffic(ulong seed, bool ofTopics = false)
     private long _timeMs = 1_700_000_000_000;
 
     /// <summary>Limits that the stream reaches.</summary>
-    public static StateLimits Limits { get; } = new()
-    {
-        MaxSequences = 4,
-        MaxKeys = 12,
-        MaxSessions = 4,
-        MaxAnswers = 12,
-        MaxTopics = 3,
-        MessagesSweptPerCommand = 2,
-        KeysSweptPerCommand = 2,
-        SessionsSweptPerCommand = 1,
-    };
+    public static StateLimits Limits { get; } =
+        new()
+        {
+            MaxSequences = 4,
+            MaxKeys = 12,
+            MaxSessions = 4,
+            MaxAnswers = 12,
+            MaxTopics = 3,
+            MessagesSweptPerCommand = 2,
+            KeysSweptPerCommand = 2,
+            SessionsSweptPerCommand = 1,
+        };
 
     public string Name() => ((char)('a' + _random.Below(6))).ToString();
 
@@ -40,10 +41,19 @@ internal sealed class Traffic(ulong seed, bool ofTopics = false)
     public CommandEnvelope NextEnvelope()
     {
         _timeMs += TimeStep();
-        var retry = _before.Count > 0 && _random.Chance(0.2) ? _before[^(1 + _random.Below(Math.Min(_before.Count, 40)))] : null;
+        var retry =
+            _before.Count > 0 && _random.Chance(0.2)
+                ? _before[^(1 + _random.Below(Math.Min(_before.Count, 40)))]
+                : null;
         var command = retry?.Command ?? Command();
         var session = retry is not null ? retry.Session : SessionPart();
-        var envelope = new CommandEnvelope(Origin(), _timeMs, session, command, command.Level > FeatureLevel.First ? _topics.Taken() : default);
+        var envelope = new CommandEnvelope(
+            Origin(),
+            _timeMs,
+            session,
+            command,
+            command.Level > FeatureLevel.First ? _topics.Taken() : default
+        );
         _before.Add(envelope);
         return envelope;
     }
@@ -53,7 +63,14 @@ internal sealed class Traffic(ulong seed, bool ofTopics = false)
     public byte[] Bytes(CommandEnvelope envelope)
     {
         _writer.Clear();
-        CommandCodec.Encode(_writer, envelope.Origin, envelope.TimeMs, envelope.Session, envelope.Command, envelope.Taken);
+        CommandCodec.Encode(
+            _writer,
+            envelope.Origin,
+            envelope.TimeMs,
+            envelope.Session,
+            envelope.Command,
+            envelope.Taken
+        );
         return _writer.ToArray();
     }
 
@@ -68,15 +85,16 @@ internal sealed class Traffic(ulong seed, bool ofTopics = false)
         _topics.Saw(_before[^1].Command, result);
     }
 
-    private long TimeStep() => _random.Below(100) switch
-    {
-        < 60 => _random.Between(0, 20),
-        < 85 => _random.Between(0, 2000),
-        < 90 => -_random.Between(0, 5000),
-        < 97 => _random.Between(0, Driver.Hour),
-        < 99 => _random.Between(Driver.Hour, Driver.Day),
-        _ => (7 * Driver.Day) + 1,
-    };
+    private long TimeStep() =>
+        _random.Below(100) switch
+        {
+            < 60 => _random.Between(0, 20),
+            < 85 => _random.Between(0, 2000),
+            < 90 => -_random.Between(0, 5000),
+            < 97 => _random.Between(0, Driver.Hour),
+            < 99 => _random.Between(Driver.Hour, Driver.Day),
+            _ => (7 * Driver.Day) + 1,
+        };
 
     private Origin Origin()
     {
@@ -116,17 +134,26 @@ internal sealed class Traffic(ulong seed, bool ofTopics = false)
         return new SessionPlace(Session(), lowest + ahead, lowest);
     }
 
-    private Command Command() => ofTopics || _random.Chance(0.2) ? _topics.Command() : _random.Below(20) switch
-    {
-        0 or 1 => new OpenSessionCommand(),
-        2 => new CloseSessionCommand(Session()),
-        3 => new RemoveSequenceCommand(Name()),
-        6 => new SetKeyRetentionCommand(Name(), _random.Between(1000, 20_000)),
-        4 or 5 => new CreateSequenceCommand(
-            Name(),
-            _random.Chance(0.3) ? long.MaxValue - _random.Below(20) : _random.Below(2),
-            _random.Chance(0.3) ? SequenceRules.MaxStep : 1 + _random.Below(2),
-            _random.Chance(0.5) ? _random.Between(1000, 20_000) : null),
-        _ => new NextCommand(Name(), 1 + _random.Below(3), _random.Chance(0.8), _random.Chance(0.7) ? Key() : null),
-    };
+    private Command Command() =>
+        ofTopics || _random.Chance(0.2)
+            ? _topics.Command()
+            : _random.Below(20) switch
+            {
+                0 or 1 => new OpenSessionCommand(),
+                2 => new CloseSessionCommand(Session()),
+                3 => new RemoveSequenceCommand(Name()),
+                6 => new SetKeyRetentionCommand(Name(), _random.Between(1000, 20_000)),
+                4 or 5 => new CreateSequenceCommand(
+                    Name(),
+                    _random.Chance(0.3) ? long.MaxValue - _random.Below(20) : _random.Below(2),
+                    _random.Chance(0.3) ? SequenceRules.MaxStep : 1 + _random.Below(2),
+                    _random.Chance(0.5) ? _random.Between(1000, 20_000) : null
+                ),
+                _ => new NextCommand(
+                    Name(),
+                    1 + _random.Below(3),
+                    _random.Chance(0.8),
+                    _random.Chance(0.7) ? Key() : null
+                ),
+            };
 }

@@ -3,8 +3,9 @@ using Ordo.Machine;
 namespace Ordo.State.Tests;
 
 /// <summary>
-/// A log and an image that the program wrote when commands had their first form and images format version 2, with the hashes it had then. What is in logs and snapshots of
-/// users means the same for ever: members replay it from different points and must hold the same state.
+/// A log and an image that the program wrote when commands had their first form and images format version 2, with the
+/// hashes it had then. What is in logs and snapshots of users means the same for ever: members replay it from different
+/// points and must hold the same state.
 /// </summary>
 public sealed class WrittenBeforeTests
 {
@@ -43,7 +44,9 @@ public sealed class WrittenBeforeTests
         var driver = new Driver();
         var session = new SessionPlace(driver.OpenSession(), 1, 1);
         var next = new NextCommand("a", Key: "k");
-        var first = driver.State.Apply(FirstForm(driver.Encode(new Origin(new MemberId(2), 1, 1), next, session))).Result;
+        var first = driver
+            .State.Apply(FirstForm(driver.Encode(new Origin(new MemberId(2), 1, 1), next, session)))
+            .Result;
 
         Assert.Equal(driver.TimeMs + Driver.Day, first.KeyExpiresMs);
         Assert.Equal(first with { Repeated = true }, driver.Apply(next, session));
@@ -102,5 +105,6 @@ public sealed class WrittenBeforeTests
         return commands;
     }
 
-    private static byte[] Written(string name) => File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "Written", name));
+    private static byte[] Written(string name) =>
+        File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "Written", name));
 }

@@ -2,7 +2,9 @@ using Ordo.Machine;
 
 namespace Ordo.Storage.Tests;
 
-/// <summary>Runs a randomized test once for each seed of <see cref="TestSeed.Range"/>, and names the seed that fails.</summary>
+/// <summary>
+/// Runs a randomized test once for each seed of <see cref="TestSeed.Range"/>, and names the seed that fails.
+/// </summary>
 internal static class Seeds
 {
     public static void Run(int fixedCount, int variableCount, Action<SeededRandom> test)

@@ -1,9 +1,14 @@
 namespace Ordo.EndToEnd.Tests.Clusters;
 
-/// <summary>The program <c>ordo</c> of an earlier commit: built for the first test that needs it, and kept below <c>artifacts</c>.</summary>
+/// <summary>
+/// The program <c>ordo</c> of an earlier commit: built for the first test that needs it, and kept below
+/// <c>artifacts</c>.
+/// </summary>
 internal static class EarlierBuild
 {
-    /// <summary>The last commit whose members know no topics: the first feature level, and version 3 of the peer protocol.</summary>
+    /// <summary>
+    /// The last commit whose members know no topics: the first feature level, and version 3 of the peer protocol.
+    /// </summary>
     private const string WithoutTopics = "a55413a";
 
     /// <summary>The program; skips the test where the repository lacks the commit.</summary>
@@ -18,18 +23,31 @@ internal static class EarlierBuild
         return Path.Combine(folder, "ordo");
     }
 
-    /// <summary>The folder gets its name once all is in it: a build that was broken off is not taken for a whole one.</summary>
+    /// <summary>
+    /// The folder gets its name once all is in it: a build that was broken off is not taken for a whole one.
+    /// </summary>
     private static async Task MakeAsync(string folder)
     {
         using var source = new TemporaryFolder();
         var archive = source["source.tar"];
-        Prerequisite.Require(await TryRunAsync(Repository.Root, "git", "archive", "--output", archive, WithoutTopics), $"a git clone that has the commit {WithoutTopics} (git fetch --unshallow)");
+        Prerequisite.Require(
+            await TryRunAsync(Repository.Root, "git", "archive", "--output", archive, WithoutTopics),
+            $"a git clone that has the commit {WithoutTopics} (git fetch --unshallow)"
+        );
         var making = $"{folder}.{Environment.ProcessId}";
-        Assert.True(await TryRunAsync(source.Path, "tar", "-xf", archive, "--exclude=systems"), "The sources cannot be unpacked.");
+        Assert.True(
+            await TryRunAsync(source.Path, "tar", "-xf", archive, "--exclude=systems"),
+            "The sources cannot be unpacked."
+        );
         string[] quickly = ["-p:RunAnalyzers=false", "-nodeReuse:false"]; // Nodes that stay would hold the output open.
         Assert.True(
-            await TryRunAsync(source.Path, "dotnet", ["build", "src/Ordo", "-c", "Release", "-o", making, "-v", "q", "-nologo", .. quickly]),
-            $"The commit {WithoutTopics} does not build.");
+            await TryRunAsync(
+                source.Path,
+                "dotnet",
+                ["build", "src/Ordo", "-c", "Release", "-o", making, "-v", "q", "-nologo", .. quickly]
+            ),
+            $"The commit {WithoutTopics} does not build."
+        );
         Directory.Move(making, folder);
     }
 

@@ -29,7 +29,11 @@ internal sealed class EtcdServers : IAsyncDisposable
     }
 
     /// <summary>Where clients reach them.</summary>
-    public string Addresses => string.Join(',', Enumerable.Range(0, _running.Length).Select(server => _isSecure ? UrlOf(server) : AddressOf(server)));
+    public string Addresses =>
+        string.Join(
+            ',',
+            Enumerable.Range(0, _running.Length).Select(server => _isSecure ? UrlOf(server) : AddressOf(server))
+        );
 
     /// <summary>The certificate that the servers show, and want to see; its key is beside it.</summary>
     public string Certificate => Path.Combine(_folder.Path, "certificate.pem");
@@ -58,7 +62,11 @@ internal sealed class EtcdServers : IAsyncDisposable
         var path = Path.Combine(cluster.Folder, "ordo.json");
         var file = JsonNode.Parse(File.ReadAllText(path))!;
         file["order"] = "etcd";
-        file["etcd"] = new JsonObject(settings.Select(setting => KeyValuePair.Create(setting.Key, (JsonNode?)setting.Value)).Append(new("servers", Addresses)));
+        file["etcd"] = new JsonObject(
+            settings
+                .Select(setting => KeyValuePair.Create(setting.Key, (JsonNode?)setting.Value))
+                .Append(new("servers", Addresses))
+        );
         File.WriteAllText(path, file.ToJsonString());
     }
 
@@ -66,12 +74,22 @@ internal sealed class EtcdServers : IAsyncDisposable
     public async Task<IReadOnlyList<string>> RunAsync(params string[] words)
     {
         Finished? run = null;
-        await Until.TrueAsync(() => $"etcdctl {string.Join(' ', words)}: {string.Join(' ', run!.Errors)}", async () =>
-            (run = await TryAsync(words)).ExitCode == 0 || (words is ["compact", ..] && run.Errors.Any(line => line.Contains("has been compacted", StringComparison.Ordinal))));
+        await Until.TrueAsync(
+            () => $"etcdctl {string.Join(' ', words)}: {string.Join(' ', run!.Errors)}",
+            async () =>
+                (run = await TryAsync(words)).ExitCode == 0
+                || (
+                    words is ["compact", ..]
+                    && run.Errors.Any(line => line.Contains("has been compacted", StringComparison.Ordinal))
+                )
+        );
         return run!.Output;
     }
 
-    /// <summary>From now on it wants a user and a password. One may do everything, the other what a cluster needs below its prefix.</summary>
+    /// <summary>
+    /// From now on it wants a user and a password. One may do everything, the other what a cluster needs below its
+    /// prefix.
+    /// </summary>
     public async Task RequireUserAsync(string all, string one, string prefix)
     {
         await RunAsync("user", "add", all);
@@ -90,18 +108,49 @@ internal sealed class EtcdServers : IAsyncDisposable
     {
         string[] tls = _isSecure ? ["--cacert", Certificate, "--cert", Certificate, "--key", Key] : [];
         string[] user = _user.Length > 0 ? ["--user", _user] : [];
-        return RunningProgram.RunAsync(_folder.Path, "etcdctl", ["--endpoints", Addresses, .. tls, .. user, .. words], environment: new Dictionary<string, string> { ["ETCDCTL_API"] = "3" });
+        return RunningProgram.RunAsync(
+            _folder.Path,
+            "etcdctl",
+            ["--endpoints", Addresses, .. tls, .. user, .. words],
+            environment: new Dictionary<string, string> { ["ETCDCTL_API"] = "3" }
+        );
     }
 
     /// <summary>The newest revision.</summary>
     public async Task<long> RevisionAsync() =>
-        JsonDocument.Parse((await RunAsync("get", "x", "-w", "json"))[0]).RootElement.GetProperty("header").GetProperty("revision").GetInt64();
+        JsonDocument
+            .Parse((await RunAsync("get", "x", "-w", "json"))[0])
+            .RootElement.GetProperty("header")
+            .GetProperty("revision")
+            .GetInt64();
 
-    /// <summary>Whether the log of the cluster below <c>ordo/</c> has lost its beginning: a floor was set, and no key is older.</summary>
+    /// <summary>
+    /// Whether the log of the cluster below <c>ordo/</c> has lost its beginning: a floor was set, and no key is older.
+    /// </summary>
     public async Task<bool> IsCutAsync()
     {
-        var floor = long.Parse((await RunAsync("get", "--print-value-only", "ordo/floor"))[0], CultureInfo.InvariantCulture);
-        var oldest = JsonNode.Parse((await RunAsync("get", "--prefix", "ordo/log/", "--keys-only", "--sort-by", "CREATE", "--order", "ASCEND", "--limit", "1", "-w", "json"))[0])!;
+        var floor = long.Parse(
+            (await RunAsync("get", "--print-value-only", "ordo/floor"))[0],
+            CultureInfo.InvariantCulture
+        );
+        var oldest = JsonNode.Parse(
+            (
+                await RunAsync(
+                    "get",
+                    "--prefix",
+                    "ordo/log/",
+                    "--keys-only",
+                    "--sort-by",
+                    "CREATE",
+                    "--order",
+                    "ASCEND",
+                    "--limit",
+                    "1",
+                    "-w",
+                    "json"
+                )
+            )[0]
+        )!;
         return floor > 1 && (long)oldest["kvs"]![0]!["create_revision"]! >= floor;
     }
 
@@ -114,12 +163,42 @@ internal sealed class EtcdServers : IAsyncDisposable
     public void Start(int server)
     {
         string Peer(int of) => $"http://127.0.0.1:{_port + (PortsPerServer * of) + 1}";
-        _running[server] = RunningProgram.Start(_folder.Path, "etcd", [
-            "--name", $"s{server}", "--data-dir", $"{_data}-{server}", "--log-level", "error",
-            "--listen-client-urls", UrlOf(server), "--advertise-client-urls", UrlOf(server),
-            .. (string[])(_isSecure ? ["--cert-file", Certificate, "--key-file", Key, "--trusted-ca-file", Certificate, "--client-cert-auth"] : []),
-            "--listen-peer-urls", Peer(server), "--initial-advertise-peer-urls", Peer(server),
-            "--initial-cluster", string.Join(',', Enumerable.Range(0, _running.Length).Select(other => $"s{other}={Peer(other)}"))]);
+        _running[server] = RunningProgram.Start(
+            _folder.Path,
+            "etcd",
+            [
+                "--name",
+                $"s{server}",
+                "--data-dir",
+                $"{_data}-{server}",
+                "--log-level",
+                "error",
+                "--listen-client-urls",
+                UrlOf(server),
+                "--advertise-client-urls",
+                UrlOf(server),
+                .. (string[])(
+                    _isSecure
+                        ?
+                        [
+                            "--cert-file",
+                            Certificate,
+                            "--key-file",
+                            Key,
+                            "--trusted-ca-file",
+                            Certificate,
+                            "--client-cert-auth",
+                        ]
+                        : []
+                ),
+                "--listen-peer-urls",
+                Peer(server),
+                "--initial-advertise-peer-urls",
+                Peer(server),
+                "--initial-cluster",
+                string.Join(',', Enumerable.Range(0, _running.Length).Select(other => $"s{other}={Peer(other)}")),
+            ]
+        );
     }
 
     /// <summary>Sets the only server back to a snapshot that <c>snapshot save</c> made.</summary>
@@ -127,8 +206,19 @@ internal sealed class EtcdServers : IAsyncDisposable
     {
         await KillAsync(0);
         _data = "restored";
-        await RunAsync("snapshot", "restore", snapshot, "--name", "s0", "--data-dir", $"{_data}-0",
-            "--initial-cluster", $"s0=http://127.0.0.1:{_port + 1}", "--initial-advertise-peer-urls", $"http://127.0.0.1:{_port + 1}");
+        await RunAsync(
+            "snapshot",
+            "restore",
+            snapshot,
+            "--name",
+            "s0",
+            "--data-dir",
+            $"{_data}-0",
+            "--initial-cluster",
+            $"s0=http://127.0.0.1:{_port + 1}",
+            "--initial-advertise-peer-urls",
+            $"http://127.0.0.1:{_port + 1}"
+        );
         Start(0);
         await AnswersAsync();
     }

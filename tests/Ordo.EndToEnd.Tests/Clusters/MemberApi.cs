@@ -11,18 +11,23 @@ internal sealed record Answer(HttpStatusCode Status, string Text)
     public JsonElement Json => JsonDocument.Parse(Text).RootElement;
 
     /// <summary>The first id, of an answer that must be a success.</summary>
-    public long First => Status == HttpStatusCode.OK
-        ? Json.GetProperty("first").GetInt64()
-        : throw new InvalidOperationException($"{(int)Status} {Text}");
+    public long First =>
+        Status == HttpStatusCode.OK
+            ? Json.GetProperty("first").GetInt64()
+            : throw new InvalidOperationException($"{(int)Status} {Text}");
 
-    /// <summary>Whether the request was not done, or nobody knows whether it was: it is to be sent again with the same key.</summary>
+    /// <summary>
+    /// Whether the request was not done, or nobody knows whether it was: it is to be sent again with the same key.
+    /// </summary>
     public bool IsToBeRetried => Status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout;
 }
 
 /// <summary>One member's REST face, over connections of its own.</summary>
 internal sealed class MemberApi(int id, string address) : IDisposable
 {
-    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(2) })
+    private readonly HttpClient _http = new(
+        new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(2) }
+    )
     {
         BaseAddress = new Uri($"http://{address}/"),
         Timeout = TimeSpan.FromSeconds(15),
@@ -41,7 +46,11 @@ internal sealed class MemberApi(int id, string address) : IDisposable
     public int PeerPort => Port + 2;
 
     /// <summary>Sends a request; null when the connection could not be made or broke.</summary>
-    public async Task<Answer?> TrySendAsync(HttpMethod method, string path, params (string Name, string Value)[] headers)
+    public async Task<Answer?> TrySendAsync(
+        HttpMethod method,
+        string path,
+        params (string Name, string Value)[] headers
+    )
     {
         using var request = new HttpRequestMessage(method, path);
         foreach (var (name, value) in headers)
@@ -54,7 +63,8 @@ internal sealed class MemberApi(int id, string address) : IDisposable
             using var response = await _http.SendAsync(request);
             return new Answer(response.StatusCode, await response.Content.ReadAsStringAsync());
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException or OperationCanceledException or SocketException)
+        catch (Exception failure)
+            when (failure is HttpRequestException or IOException or OperationCanceledException or SocketException)
         {
             // The bare SocketException comes from HttpClient when a connection is reset right after it was made.
             return null;
@@ -63,18 +73,26 @@ internal sealed class MemberApi(int id, string address) : IDisposable
 
     /// <summary>Sends a request that must be answered.</summary>
     public async Task<Answer> SendAsync(HttpMethod method, string path, params (string Name, string Value)[] headers) =>
-        await TrySendAsync(method, path, headers) ?? throw new InvalidOperationException($"Member {Id} did not answer {method} {path}.");
+        await TrySendAsync(method, path, headers)
+        ?? throw new InvalidOperationException($"Member {Id} did not answer {method} {path}.");
 
     /// <summary>Asks for the next ids.</summary>
     public Task<Answer?> TryNextAsync(string sequence, string? key = null, int count = 1) =>
-        TrySendAsync(HttpMethod.Post, $"v1/sequences/{sequence}/next?count={count}", key is null ? [] : [("Idempotency-Key", key)]);
+        TrySendAsync(
+            HttpMethod.Post,
+            $"v1/sequences/{sequence}/next?count={count}",
+            key is null ? [] : [("Idempotency-Key", key)]
+        );
 
     /// <summary>Asks for the next ids, and must get an answer.</summary>
     public async Task<Answer> NextAsync(string sequence, string? key = null, int count = 1) =>
         await TryNextAsync(sequence, key, count) ?? throw new InvalidOperationException($"Member {Id} did not answer.");
 
-    /// <summary>Whether it says that it is ready: it knows a leader and has caught up with what was committed.</summary>
-    public async Task<bool> IsReadyAsync() => await TrySendAsync(HttpMethod.Get, "health/ready") is { Status: HttpStatusCode.OK };
+    /// <summary>
+    /// Whether it says that it is ready: it knows a leader and has caught up with what was committed.
+    /// </summary>
+    public async Task<bool> IsReadyAsync() =>
+        await TrySendAsync(HttpMethod.Get, "health/ready") is { Status: HttpStatusCode.OK };
 
     /// <summary>The number of the leader, as soon as one of the members says so of itself.</summary>
     public static async Task<int> LeaderOfAsync(IReadOnlyList<MemberApi> members)

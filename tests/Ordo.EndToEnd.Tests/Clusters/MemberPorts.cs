@@ -9,8 +9,10 @@ internal static class MemberPorts
     public static int Base(int members) => FreePorts.Range(PortsPerMember * (members + 1));
 
     /// <summary>Whether nobody listens on any port of so many members above a base port.</summary>
-    public static bool AreFree(int basePort, int members) => Enumerable.Range(basePort, PortsPerMember * (members + 1)).All(FreePorts.IsFree);
+    public static bool AreFree(int basePort, int members) =>
+        Enumerable.Range(basePort, PortsPerMember * (members + 1)).All(FreePorts.IsFree);
 
     /// <summary>Whether nobody listens on any port of these members.</summary>
-    public static bool AreFree(IEnumerable<MemberApi> members) => members.All(member => FreePorts.IsFree(member.Port) && FreePorts.IsFree(member.PeerPort));
+    public static bool AreFree(IEnumerable<MemberApi> members) =>
+        members.All(member => FreePorts.IsFree(member.Port) && FreePorts.IsFree(member.PeerPort));
 }

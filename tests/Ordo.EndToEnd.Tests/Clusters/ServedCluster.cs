@@ -2,7 +2,9 @@ using System.Text.Json;
 
 namespace Ordo.EndToEnd.Tests.Clusters;
 
-/// <summary>A cluster whose members are started one by one with <c>ordo serve --bootstrap</c>, under an own <c>ordo.json</c>.</summary>
+/// <summary>
+/// A cluster whose members are started one by one with <c>ordo serve --bootstrap</c>, under an own <c>ordo.json</c>.
+/// </summary>
 internal sealed class ServedCluster : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -13,7 +15,10 @@ internal sealed class ServedCluster : IAsyncDisposable
     private ServedCluster(int members, IReadOnlyDictionary<string, int>? storage)
     {
         var basePort = MemberPorts.Base(members);
-        Members = [.. Enumerable.Range(1, members).Select(id => new MemberApi(id, $"127.0.0.1:{basePort + (10 * id)}"))];
+        Members =
+        [
+            .. Enumerable.Range(1, members).Select(id => new MemberApi(id, $"127.0.0.1:{basePort + (10 * id)}")),
+        ];
         var entries = Members.Select(member => new
         {
             id = member.Id,
@@ -40,32 +45,38 @@ internal sealed class ServedCluster : IAsyncDisposable
     private string ConfigPath => Path.Combine(_folder.Path, "ordo.json");
 
     /// <summary>
-    /// Starts all members of a new cluster, with that section of the configuration, and waits until they are ready. What is to be done to its folders before
-    /// is done by <paramref name="prepare"/>; only the first ones are started when there is a number of them.
+    /// Starts all members of a new cluster, with that section of the configuration, and waits until they are ready.
+    /// What is to be done to its folders before is done by <paramref name="prepare"/>; only the first ones are started
+    /// when there is a number of them.
     /// </summary>
     public static Task<ServedCluster> StartAsync(
-        int members, IReadOnlyDictionary<string, int>? storage = null, Action<ServedCluster>? prepare = null, int? started = null) => TestSetup.RetryAsync(async () =>
-    {
-        var cluster = new ServedCluster(members, storage);
-        try
+        int members,
+        IReadOnlyDictionary<string, int>? storage = null,
+        Action<ServedCluster>? prepare = null,
+        int? started = null
+    ) =>
+        TestSetup.RetryAsync(async () =>
         {
-            prepare?.Invoke(cluster);
-            var first = cluster.Members.Take(started ?? members).Select(member => member.Id).ToList();
-            first.ForEach(member => cluster.StartMember(member));
-            await (first.Count > 0 ? cluster.ReadyAsync(first) : Task.CompletedTask);
-            return cluster;
-        }
-        catch
-        {
-            await cluster.DisposeAsync();
-            foreach (var process in cluster._running.Values)
+            var cluster = new ServedCluster(members, storage);
+            try
             {
-                process.ThrowIfPortWasTaken();
+                prepare?.Invoke(cluster);
+                var first = cluster.Members.Take(started ?? members).Select(member => member.Id).ToList();
+                first.ForEach(member => cluster.StartMember(member));
+                await (first.Count > 0 ? cluster.ReadyAsync(first) : Task.CompletedTask);
+                return cluster;
             }
+            catch
+            {
+                await cluster.DisposeAsync();
+                foreach (var process in cluster._running.Values)
+                {
+                    process.ThrowIfPortWasTaken();
+                }
 
-            throw;
-        }
-    });
+                throw;
+            }
+        });
 
     /// <summary>The member of a number.</summary>
     public MemberApi Member(int id) => Members[id - 1];
@@ -91,8 +102,19 @@ internal sealed class ServedCluster : IAsyncDisposable
     public void Use(string program, int member) => _programs[member] = program;
 
     /// <summary>Starts a member that does not run.</summary>
-    public RunningProgram StartMember(int id, bool bootstrap = true) => _running[id] = RunningProgram.Start(
-        _folder.Path, _programs.GetValueOrDefault(id, Repository.Ordo), ["serve", "--config", bootstrap ? ConfigPath : Path.Combine(Folder, "ordo-all.json"), "--member", $"{id}", .. bootstrap ? ["--bootstrap"] : Array.Empty<string>()]);
+    public RunningProgram StartMember(int id, bool bootstrap = true) =>
+        _running[id] = RunningProgram.Start(
+            _folder.Path,
+            _programs.GetValueOrDefault(id, Repository.Ordo),
+            [
+                "serve",
+                "--config",
+                bootstrap ? ConfigPath : Path.Combine(Folder, "ordo-all.json"),
+                "--member",
+                $"{id}",
+                .. bootstrap ? ["--bootstrap"] : Array.Empty<string>(),
+            ]
+        );
 
     /// <summary>Kills a member's process, as a crash does.</summary>
     public Task KillAsync(int member) => _running[member].DisposeAsync().AsTask();
@@ -103,18 +125,24 @@ internal sealed class ServedCluster : IAsyncDisposable
         foreach (var member in Members.Where(member => members.Count == 0 || members.Contains(member.Id)))
         {
             var process = _running[member.Id];
-            await Until.TrueAsync($"member {member.Id} is ready", async () => process.Exited.IsCompleted || await member.IsReadyAsync());
+            await Until.TrueAsync($"member {member.Id} is ready", async () =>
+                process.Exited.IsCompleted || await member.IsReadyAsync()
+            );
             Assert.False(process.Exited.IsCompleted, $"Member {member.Id} ended: {string.Join(" | ", process.Errors)}");
         }
     }
 
     /// <summary>Waits until the leader says that a member votes.</summary>
     public Task VotesAsync(int id) => Until.TrueAsync($"member {id} votes", async () =>
-    {
-        var leader = Member(await LeaderAsync());
-        var members = (await leader.SendAsync(HttpMethod.Get, "v1/cluster")).Json.GetProperty("members").EnumerateArray();
-        return members.Any(member => member.GetProperty("id").GetInt32() == id && member.GetProperty("voter").GetBoolean());
-    });
+        {
+            var leader = Member(await LeaderAsync());
+            var members = (await leader.SendAsync(HttpMethod.Get, "v1/cluster"))
+                .Json.GetProperty("members")
+                .EnumerateArray();
+            return members.Any(member =>
+                member.GetProperty("id").GetInt32() == id && member.GetProperty("voter").GetBoolean()
+            );
+        });
 
     /// <summary>The number of the leader, as soon as one says so of itself.</summary>
     public Task<int> LeaderAsync() => MemberApi.LeaderOfAsync(Members);

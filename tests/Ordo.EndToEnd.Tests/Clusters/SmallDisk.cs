@@ -13,7 +13,10 @@ internal sealed class SmallDisk : IDisposable
     public static SmallDisk MountAt(string path, int mebibytes)
     {
         Directory.CreateDirectory(path);
-        Prerequisite.Require(Run("mount", "-t", "tmpfs", "-o", $"size={mebibytes}m", "none", path) == 0, "permission to mount a file system");
+        Prerequisite.Require(
+            Run("mount", "-t", "tmpfs", "-o", $"size={mebibytes}m", "none", path) == 0,
+            "permission to mount a file system"
+        );
         return new SmallDisk(path);
     }
 
@@ -25,7 +28,9 @@ internal sealed class SmallDisk : IDisposable
 
     private static int Run(string program, params string[] arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo(program, arguments) { UseShellExecute = false, RedirectStandardError = true })!;
+        using var process = Process.Start(
+            new ProcessStartInfo(program, arguments) { UseShellExecute = false, RedirectStandardError = true }
+        )!;
         process.StandardError.ReadToEnd();
         process.WaitForExit();
         return process.ExitCode;

@@ -15,7 +15,10 @@ internal sealed class UpCluster : IAsyncDisposable
         _count = members;
         _basePort = MemberPorts.Base(members);
         _options = options;
-        Members = [.. Enumerable.Range(1, members).Select(id => new MemberApi(id, $"127.0.0.1:{_basePort + (10 * id)}"))];
+        Members =
+        [
+            .. Enumerable.Range(1, members).Select(id => new MemberApi(id, $"127.0.0.1:{_basePort + (10 * id)}")),
+        ];
         Up = Start();
     }
 
@@ -29,32 +32,33 @@ internal sealed class UpCluster : IAsyncDisposable
     public string Folder => _folder.Path;
 
     /// <summary>What tells the client verbs where this cluster is.</summary>
-    public IReadOnlyDictionary<string, string> Environment => new Dictionary<string, string>
-    {
-        ["ORDO_SERVER"] = string.Join(',', Members.Select(member => member.Address)),
-    };
+    public IReadOnlyDictionary<string, string> Environment =>
+        new Dictionary<string, string> { ["ORDO_SERVER"] = string.Join(',', Members.Select(member => member.Address)) };
 
     /// <summary>Starts a new cluster and waits until all its members are ready.</summary>
-    public static Task<UpCluster> StartAsync(int members = 3, params string[] options) => TestSetup.RetryAsync(async () =>
-    {
-        var cluster = new UpCluster(members, options);
-        try
+    public static Task<UpCluster> StartAsync(int members = 3, params string[] options) =>
+        TestSetup.RetryAsync(async () =>
         {
-            await cluster.ReadyAsync();
-            return cluster;
-        }
-        catch
-        {
-            await cluster.StopAndDeleteAsync(waitForPorts: !cluster.Up.Exited.IsCompleted);
-            cluster.Up.ThrowIfPortWasTaken();
-            throw;
-        }
-    });
+            var cluster = new UpCluster(members, options);
+            try
+            {
+                await cluster.ReadyAsync();
+                return cluster;
+            }
+            catch
+            {
+                await cluster.StopAndDeleteAsync(waitForPorts: !cluster.Up.Exited.IsCompleted);
+                cluster.Up.ThrowIfPortWasTaken();
+                throw;
+            }
+        });
 
     /// <summary>The member of a number.</summary>
     public MemberApi Member(int id) => Members[id - 1];
 
-    /// <summary>Starts <c>ordo up</c> over the same data once more, after it has ended, and waits for all members or for some.</summary>
+    /// <summary>
+    /// Starts <c>ordo up</c> over the same data once more, after it has ended, and waits for all members or for some.
+    /// </summary>
     public async Task StartAgainAsync(params IReadOnlyList<int> ready)
     {
         await Up.DisposeAsync();
@@ -93,7 +97,8 @@ internal sealed class UpCluster : IAsyncDisposable
             process = told.GetProperty("event").GetString() switch
             {
                 "started" => told.GetProperty("members")[member - 1].GetProperty("process").GetInt32(),
-                "restarted" when told.GetProperty("member").GetInt32() == member => told.GetProperty("process").GetInt32(),
+                "restarted" when told.GetProperty("member").GetInt32() == member => told.GetProperty("process")
+                    .GetInt32(),
                 _ => process,
             };
         }
@@ -107,8 +112,10 @@ internal sealed class UpCluster : IAsyncDisposable
         string? line = null;
         await Until.TrueAsync($"the end of member {member}", () =>
         {
-            var ended = Told().LastOrDefault(told =>
-                told.GetProperty("event").GetString() == "ended" && told.GetProperty("member").GetInt32() == member);
+            var ended = Told()
+                .LastOrDefault(told =>
+                    told.GetProperty("event").GetString() == "ended" && told.GetProperty("member").GetInt32() == member
+                );
             line = ended.ValueKind == JsonValueKind.Undefined ? null : ended.GetProperty("restart").GetString();
             return line is not null;
         });
@@ -124,7 +131,9 @@ internal sealed class UpCluster : IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => StopAndDeleteAsync(waitForPorts: true);
 
-    /// <param name="waitForPorts">False if <c>up</c> failed to start, because another program may hold one of the ports.</param>
+    /// <param name="waitForPorts">
+    /// False if <c>up</c> failed to start, because another program may hold one of the ports.
+    /// </param>
     private async ValueTask StopAndDeleteAsync(bool waitForPorts)
     {
         // The members end when `up` ends, and they hold their ports and files until then.
@@ -143,7 +152,10 @@ internal sealed class UpCluster : IAsyncDisposable
     }
 
     private RunningProgram Start() =>
-        RunningProgram.Ordo(_folder.Path, ["up", "--json", "--members", $"{_count}", "--base-port", $"{_basePort}", .. _options]);
+        RunningProgram.Ordo(
+            _folder.Path,
+            ["up", "--json", "--members", $"{_count}", "--base-port", $"{_basePort}", .. _options]
+        );
 
     private IEnumerable<JsonElement> Told() => Up.Output.Select(line => JsonDocument.Parse(line).RootElement);
 }

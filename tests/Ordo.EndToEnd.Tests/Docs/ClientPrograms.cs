@@ -1,7 +1,8 @@
-
 namespace Ordo.EndToEnd.Tests.Docs;
 
-/// <summary>The programs of docs/CLIENTS.md, each made once in a folder of its own with the commands of the page.</summary>
+/// <summary>
+/// The programs of docs/CLIENTS.md, each made once in a folder of its own with the commands of the page.
+/// </summary>
 public sealed class ClientPrograms : IDisposable
 {
     /// <summary>Succeeds where a language's program can be run; the others need what these tests have anyway.</summary>
@@ -9,8 +10,10 @@ public sealed class ClientPrograms : IDisposable
     {
         ["Python"] = "python3 -c 'import grpc, google.protobuf, grpc_tools'",
         ["Node"] = $"command -v node && test -d {GrpcJs.Modules}/@grpc/grpc-js",
-        ["Java"] = "command -v javac && command -v protoc && command -v grpc_java_plugin && test -f /usr/share/java/grpc-netty.jar",
-        ["Go"] = "command -v go && command -v protoc && command -v protoc-gen-go-grpc && test -d /usr/share/gocode/src/google.golang.org/grpc",
+        ["Java"] =
+            "command -v javac && command -v protoc && command -v grpc_java_plugin && test -f /usr/share/java/grpc-netty.jar",
+        ["Go"] =
+            "command -v go && command -v protoc && command -v protoc-gen-go-grpc && test -d /usr/share/gocode/src/google.golang.org/grpc",
     };
 
     /// <summary>What the distribution installs comes before what somebody put in front of it.</summary>
@@ -18,7 +21,9 @@ public sealed class ClientPrograms : IDisposable
 
     private readonly Dictionary<string, TemporaryFolder> _made = [];
 
-    /// <summary>Makes a language's program unless that was done before. False where its tools are not installed.</summary>
+    /// <summary>
+    /// Makes a language's program unless that was done before. False where its tools are not installed.
+    /// </summary>
     internal async Task<bool> TryMakeAsync(ClientsPage.Section section)
     {
         if (_made.ContainsKey(section.Language))
@@ -27,7 +32,10 @@ public sealed class ClientPrograms : IDisposable
         }
 
         var folder = new TemporaryFolder();
-        if (Needs.TryGetValue(section.Language.Split(' ')[^1], out var need) && (await RunAsync(folder.Path, need)).ExitCode != 0)
+        if (
+            Needs.TryGetValue(section.Language.Split(' ')[^1], out var need)
+            && (await RunAsync(folder.Path, need)).ExitCode != 0
+        )
         {
             folder.Dispose();
             return false;
@@ -56,7 +64,9 @@ public sealed class ClientPrograms : IDisposable
         return true;
     }
 
-    /// <summary>Starts a language's program, which was made, with the page's last command and perhaps an argument behind it.</summary>
+    /// <summary>
+    /// Starts a language's program, which was made, with the page's last command and perhaps an argument behind it.
+    /// </summary>
     internal RunningProgram Start(ClientsPage.Section section, string servers, string argument = "")
     {
         var command = section.Commands[^1];
@@ -64,7 +74,11 @@ public sealed class ClientPrograms : IDisposable
         if (command.StartsWith("dotnet run", StringComparison.Ordinal))
         {
             // It was built with these tests, in their configuration.
-            command = command.Replace("-c Release", $"--no-build -c {Repository.Configuration}", StringComparison.Ordinal);
+            command = command.Replace(
+                "-c Release",
+                $"--no-build -c {Repository.Configuration}",
+                StringComparison.Ordinal
+            );
             folder = Repository.Root;
         }
 
@@ -81,7 +95,12 @@ public sealed class ClientPrograms : IDisposable
     }
 
     private static RunningProgram Start(string folder, string command, string servers) =>
-        RunningProgram.Start(folder, "/bin/bash", ["-c", command], new Dictionary<string, string> { ["PATH"] = SearchPath, ["ORDO_SERVER"] = servers });
+        RunningProgram.Start(
+            folder,
+            "/bin/bash",
+            ["-c", command],
+            new Dictionary<string, string> { ["PATH"] = SearchPath, ["ORDO_SERVER"] = servers }
+        );
 
     private static async Task<Finished> RunAsync(string folder, string command)
     {

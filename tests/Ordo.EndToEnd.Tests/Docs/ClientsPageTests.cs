@@ -6,12 +6,16 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests.Docs;
 
-/// <summary>docs/CLIENTS.md shows programs that work: they are run as they stand there, with the commands that stand there, and while members die.</summary>
+/// <summary>
+/// docs/CLIENTS.md shows programs that work: they are run as they stand there, with the commands that stand there, and
+/// while members die.
+/// </summary>
 public sealed class ClientsPageTests(ClientPrograms programs) : IClassFixture<ClientPrograms>
 {
     public static TheoryData<string> Languages => [.. ClientsPage.Sections.Select(section => section.Language)];
 
-    public static TheoryData<string> Programs => [.. ClientsPage.Sections.Concat(ClientsPage.Messages).Select(section => section.Language)];
+    public static TheoryData<string> Programs =>
+        [.. ClientsPage.Sections.Concat(ClientsPage.Messages).Select(section => section.Language)];
 
     [Fact]
     public void The_page_shows_each_file_as_it_is()
@@ -27,19 +31,33 @@ public sealed class ClientsPageTests(ClientPrograms programs) : IClassFixture<Cl
         }
 
         var docs = Path.Combine(Repository.Root, "docs");
-        var files = Directory.GetFiles(Path.Combine(docs, "clients"), "*", SearchOption.AllDirectories).Select(file => Path.GetRelativePath(docs, file));
-        Assert.Equal(files.Order(StringComparer.Ordinal), ClientsPage.Sections.Concat(ClientsPage.Messages).SelectMany(section => section.Files).Order(StringComparer.Ordinal));
+        var files = Directory
+            .GetFiles(Path.Combine(docs, "clients"), "*", SearchOption.AllDirectories)
+            .Select(file => Path.GetRelativePath(docs, file));
+        Assert.Equal(
+            files.Order(StringComparer.Ordinal),
+            ClientsPage
+                .Sections.Concat(ClientsPage.Messages)
+                .SelectMany(section => section.Files)
+                .Order(StringComparer.Ordinal)
+        );
     }
 
     [Fact]
     public void The_packages_that_the_page_names_are_those_that_the_tests_install()
     {
         static string DependenciesOf(params string[] package) =>
-            JsonDocument.Parse(File.ReadAllText(Path.Combine([Repository.Root, .. package, "package.json"]))).RootElement.GetProperty("dependencies").GetRawText();
+            JsonDocument
+                .Parse(File.ReadAllText(Path.Combine([Repository.Root, .. package, "package.json"])))
+                .RootElement.GetProperty("dependencies")
+                .GetRawText();
 
         Assert.Equal(DependenciesOf("tests", "Ordo.TestSupport", "Node"), DependenciesOf("docs", "clients", "node"));
         var script = File.ReadAllText(Path.Combine(Repository.Root, "eng", "install-test-deps"));
-        var installed = ClientsPage.Sections.Where(section => section.Language is "Python" or "Java" or "Go").SelectMany(section => section.Packages).ToList();
+        var installed = ClientsPage
+            .Sections.Where(section => section.Language is "Python" or "Java" or "Go")
+            .SelectMany(section => section.Packages)
+            .ToList();
         Assert.NotEmpty(installed);
         Assert.All(installed, package => Assert.Contains(package, script, StringComparison.Ordinal));
     }
@@ -70,14 +88,22 @@ public sealed class ClientsPageTests(ClientPrograms programs) : IClassFixture<Cl
         }
     }
 
-    /// <summary>Whether the leader could be killed while the program ran: on a busy machine it may end before.</summary>
+    /// <summary>
+    /// Whether the leader could be killed while the program ran: on a busy machine it may end before.
+    /// </summary>
     private async Task<bool> IsKilledUnderAsync(ClientsPage.Section section, int asked, int enough)
     {
         await using var cluster = await UpCluster.StartAsync(3, "--processes");
         var leader = await cluster.LeaderAsync();
         var leaderFirst = cluster.Members.OrderBy(member => member.Id == leader ? 0 : 1).ToList();
-        await using var program = programs.Start(section, string.Join(',', leaderFirst.Select(member => member.Address)), $"{asked}");
-        await Until.TrueAsync($"{enough} ids", async () => program.Exited.IsCompleted || await LastAsync(leaderFirst[1], "local") >= enough);
+        await using var program = programs.Start(
+            section,
+            string.Join(',', leaderFirst.Select(member => member.Address)),
+            $"{asked}"
+        );
+        await Until.TrueAsync($"{enough} ids", async () =>
+            program.Exited.IsCompleted || await LastAsync(leaderFirst[1], "local") >= enough
+        );
         if (program.Exited.IsCompleted)
         {
             return false;
@@ -86,7 +112,11 @@ public sealed class ClientsPageTests(ClientPrograms programs) : IClassFixture<Cl
         cluster.KillMember(leader);
         var lines = (await program.FinishedAsync()).Succeeded();
 
-        Assert.EndsWith(string.Create(CultureInfo.InvariantCulture, $": {asked} ids, 13 to {asked + 12}"), lines[3], StringComparison.Ordinal);
+        Assert.EndsWith(
+            string.Create(CultureInfo.InvariantCulture, $": {asked} ids, 13 to {asked + 12}"),
+            lines[3],
+            StringComparison.Ordinal
+        );
         Assert.Equal(asked + 12, await LastAsync(leaderFirst[1], "linearizable"));
         return true;
     }
@@ -102,7 +132,12 @@ public sealed class ClientsPageTests(ClientPrograms programs) : IClassFixture<Cl
             cluster.KillMember(member.Id);
         }
 
-        await Until.TrueAsync("no leader", async () => (await cluster.Member(left).SendAsync(HttpMethod.Get, "v1/cluster")).Text.Contains("\"leader\":null", StringComparison.Ordinal));
+        await Until.TrueAsync("no leader", async () =>
+            (await cluster.Member(left).SendAsync(HttpMethod.Get, "v1/cluster")).Text.Contains(
+                "\"leader\":null",
+                StringComparison.Ordinal
+            )
+        );
         await EveryProgramEndsAsync(cluster.Member(left).Address, _ => "NotDone");
     }
 
@@ -123,7 +158,11 @@ public sealed class ClientsPageTests(ClientPrograms programs) : IClassFixture<Cl
         listener.Start();
         await MadeAsync("curl");
         var answering = AnswerInPartAsync(listener);
-        await EndsAsync(ClientsPage.Sections.Single(section => section.Language == "curl"), $"{listener.LocalEndpoint}", "Unknown");
+        await EndsAsync(
+            ClientsPage.Sections.Single(section => section.Language == "curl"),
+            $"{listener.LocalEndpoint}",
+            "Unknown"
+        );
         await answering;
     }
 
@@ -134,7 +173,10 @@ public sealed class ClientsPageTests(ClientPrograms programs) : IClassFixture<Cl
         var stream = connection.GetStream();
         var request = new byte[4096];
         Assert.True(await stream.ReadAsync(request, TestContext.Current.CancellationToken) > 0);
-        await stream.WriteAsync("HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 100\r\n\r\n{\"name\":\"orders\",\"first\":1"u8.ToArray(), TestContext.Current.CancellationToken);
+        await stream.WriteAsync(
+            "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: 100\r\n\r\n{\"name\":\"orders\",\"first\":1"u8.ToArray(),
+            TestContext.Current.CancellationToken
+        );
     }
 
     private async Task EveryProgramEndsAsync(string server, Func<string, string> says)
@@ -157,7 +199,10 @@ public sealed class ClientsPageTests(ClientPrograms programs) : IClassFixture<Cl
         var done = await program.FinishedAsync();
         Assert.True(done.ExitCode == 1, $"{section.Language} ended with {done.ExitCode}.");
         Assert.Empty(done.Output);
-        Assert.True(done.Errors.Any(line => line.StartsWith($"{word}: ", StringComparison.Ordinal)), $"{section.Language}: {string.Join(" | ", done.Errors)}");
+        Assert.True(
+            done.Errors.Any(line => line.StartsWith($"{word}: ", StringComparison.Ordinal)),
+            $"{section.Language}: {string.Join(" | ", done.Errors)}"
+        );
     }
 
     private static async Task<long> LastAsync(MemberApi member, string read)

@@ -4,7 +4,8 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>
-/// What the pages of docs/moving tell a reader to type into the *old* system holds it: typed into the real one, where that is installed. (What they type into Ordo, all tests of pages try.)
+/// What the pages of docs/moving tell a reader to type into the *old* system holds it: typed into the real one, where
+/// that is installed. (What they type into Ordo, all tests of pages try.)
 /// </summary>
 public sealed partial class MovingTests
 {
@@ -32,10 +33,17 @@ public sealed partial class MovingTests
     public async Task Rows_that_are_taken_away_tell_where_to_begin()
     {
         await using var postgres = await PostgresServer.StartAsync();
-        await postgres.AnswerAsync("CREATE TABLE counters (name text, n bigint); INSERT INTO counters VALUES ('invoices', 41)");
-        await postgres.AnswerAsync("CREATE TABLE hibernate_unique_key (next_hi int); INSERT INTO hibernate_unique_key VALUES (42)");
+        await postgres.AnswerAsync(
+            "CREATE TABLE counters (name text, n bigint); INSERT INTO counters VALUES ('invoices', 41)"
+        );
+        await postgres.AnswerAsync(
+            "CREATE TABLE hibernate_unique_key (next_hi int); INSERT INTO hibernate_unique_key VALUES (42)"
+        );
         Assert.Equal("42", await postgres.AnswerAsync(Assert.Single(Sql("postgresql")[1])));
-        Assert.Equal("", await postgres.AnswerAsync("UPDATE counters SET n = n + 1 WHERE name = 'invoices' RETURNING n"));
+        Assert.Equal(
+            "",
+            await postgres.AnswerAsync("UPDATE counters SET n = n + 1 WHERE name = 'invoices' RETURNING n")
+        );
         Assert.Equal("4200", await postgres.AnswerAsync(Sql("hilo")[0][0]));
     }
 
@@ -45,7 +53,11 @@ public sealed partial class MovingTests
         Prerequisite.RequirePrograms("redis-server");
         using var folder = new TemporaryFolder();
         var port = $"{FreePorts.Tcp()}";
-        await using var server = RunningProgram.Start(folder.Path, "/usr/bin/redis-server", ["--port", port, "--bind", "127.0.0.1", "--save", ""]);
+        await using var server = RunningProgram.Start(
+            folder.Path,
+            "/usr/bin/redis-server",
+            ["--port", port, "--bind", "127.0.0.1", "--save", ""]
+        );
         await Until.TrueAsync("Redis answers", async () => await AskAsync("PING") == "PONG");
         await AskAsync("SET invoices 41");
 
@@ -54,7 +66,16 @@ public sealed partial class MovingTests
         Assert.Contains("not an integer", await AskAsync("INCR invoices"), StringComparison.Ordinal);
 
         async Task<string> AskAsync(string command) =>
-            string.Join('\n', (await RunningProgram.RunAsync(folder.Path, "/usr/bin/redis-cli", ["-p", port, "--no-raw", .. command.Split(' ')])).Output);
+            string.Join(
+                '\n',
+                (
+                    await RunningProgram.RunAsync(
+                        folder.Path,
+                        "/usr/bin/redis-cli",
+                        ["-p", port, "--no-raw", .. command.Split(' ')]
+                    )
+                ).Output
+            );
     }
 
     [Fact]
@@ -64,7 +85,17 @@ public sealed partial class MovingTests
         using var folder = new TemporaryFolder();
         var port = MemberPorts.Base(1);
         var (clients, peers) = ($"http://127.0.0.1:{port}", $"http://127.0.0.1:{port + 2}");
-        string[] words = ["--data-dir", "data", "--listen-client-urls", clients, "--advertise-client-urls", clients, "--listen-peer-urls", peers];
+        string[] words =
+        [
+            "--data-dir",
+            "data",
+            "--listen-client-urls",
+            clients,
+            "--advertise-client-urls",
+            clients,
+            "--listen-peer-urls",
+            peers,
+        ];
         await using var server = RunningProgram.Start(folder.Path, "/usr/bin/etcd", words);
         await Until.TrueAsync("etcd answers", async () => await AskAsync("put counters/invoices 41") == "OK");
 
@@ -77,12 +108,29 @@ public sealed partial class MovingTests
         async Task<string> AskAsync(string command, string input = "")
         {
             var environment = new Dictionary<string, string> { ["ETCDCTL_API"] = "3", ["ETCDCTL_ENDPOINTS"] = clients };
-            return string.Join('\n', (await RunningProgram.RunAsync(folder.Path, "/usr/bin/etcdctl", command.Split(' '), environment, input)).Output);
+            return string.Join(
+                '\n',
+                (
+                    await RunningProgram.RunAsync(
+                        folder.Path,
+                        "/usr/bin/etcdctl",
+                        command.Split(' '),
+                        environment,
+                        input
+                    )
+                ).Output
+            );
         }
     }
 
     /// <summary>Reads and locks as the page says, with its numbers.</summary>
-    private static async Task LocksAsync(PostgresServer postgres, IReadOnlyList<string> statements, string sequence, string last, bool isNew)
+    private static async Task LocksAsync(
+        PostgresServer postgres,
+        IReadOnlyList<string> statements,
+        string sequence,
+        string last,
+        bool isNew
+    )
     {
         var (read, forbid) = (statements[0], statements[1]);
         Assert.Equal($"{last}|{(isNew ? "f" : "t")}", await postgres.AnswerAsync(read));
@@ -93,18 +141,36 @@ public sealed partial class MovingTests
         }
 
         Assert.Equal("", await postgres.AnswerAsync(forbid));
-        Assert.Contains("reached maximum value", await postgres.AnswerAsync($"SELECT nextval('{sequence}')"), StringComparison.Ordinal);
+        Assert.Contains(
+            "reached maximum value",
+            await postgres.AnswerAsync($"SELECT nextval('{sequence}')"),
+            StringComparison.Ordinal
+        );
         var number = Number().Match(forbid).Value;
         Assert.Equal(last, number);
-        Assert.Contains("cannot be greater", await postgres.AnswerAsync(forbid.Replace(number, $"{int.Parse(number) - 1}", StringComparison.Ordinal)), StringComparison.Ordinal);
+        Assert.Contains(
+            "cannot be greater",
+            await postgres.AnswerAsync(forbid.Replace(number, $"{int.Parse(number) - 1}", StringComparison.Ordinal)),
+            StringComparison.Ordinal
+        );
     }
 
     /// <summary>The blocks marked <c>sql</c>, each as its statements, without comments.</summary>
     private static List<IReadOnlyList<string>> Sql(string page) =>
-    [
-        .. SqlBlock().Matches(Read(page)).Select(block => (IReadOnlyList<string>)
-            [.. block.Groups["body"].Value.Split('\n').Select(line => line.Split("--")[0].Trim()).Where(line => line.Length > 0)]),
-    ];
+        [
+            .. SqlBlock()
+                .Matches(Read(page))
+                .Select(block =>
+                    (IReadOnlyList<string>)
+                        [
+                            .. block
+                                .Groups["body"]
+                                .Value.Split('\n')
+                                .Select(line => line.Split("--")[0].Trim())
+                                .Where(line => line.Length > 0),
+                        ]
+                ),
+        ];
 
     /// <summary>What a page types behind a prompt of the old system, and what that then shows.</summary>
     private static (string Typed, string Shown) Shown(string page, string prompt)
@@ -114,9 +180,14 @@ public sealed partial class MovingTests
         return (lines[0][prompt.Length..], string.Join('\n', lines[1..]));
     }
 
-    private static string Read(string page) => File.ReadAllText(Path.Combine(Repository.Root, "docs", "moving", $"{page}.md")).ReplaceLineEndings("\n");
+    private static string Read(string page) =>
+        File.ReadAllText(Path.Combine(Repository.Root, "docs", "moving", $"{page}.md")).ReplaceLineEndings("\n");
 
-    [GeneratedRegex("^```sql\n(?<body>.*?)^```$", RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture, Patterns.LimitMs)]
+    [GeneratedRegex(
+        "^```sql\n(?<body>.*?)^```$",
+        RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
+        Patterns.LimitMs
+    )]
     private static partial Regex SqlBlock();
 
     [GeneratedRegex("[0-9]+", RegexOptions.None, Patterns.LimitMs)]

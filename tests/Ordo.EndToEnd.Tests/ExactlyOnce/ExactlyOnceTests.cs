@@ -3,7 +3,9 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests.ExactlyOnce;
 
-/// <summary>A request that is sent again gets what it got, wherever and whenever it is sent again (PROMISES 12–15).</summary>
+/// <summary>
+/// A request that is sent again gets what it got, wherever and whenever it is sent again (PROMISES 12–15).
+/// </summary>
 public sealed class ExactlyOnceTests
 {
     private const string Sequence = "once";
@@ -11,7 +13,9 @@ public sealed class ExactlyOnceTests
     /// <summary>The longest name and key: a log of 9 MiB is full after some 20 000 of them.</summary>
     private static readonly string LongName = new('n', 200);
 
-    /// <summary>The smallest segments and snapshots that the configuration allows, so that the log is cut soon.</summary>
+    /// <summary>
+    /// The smallest segments and snapshots that the configuration allows, so that the log is cut soon.
+    /// </summary>
     private static readonly Dictionary<string, int> SmallLog = new()
     {
         ["snapshotEveryBytes"] = 1024 * 1024,
@@ -68,7 +72,9 @@ public sealed class ExactlyOnceTests
         await cluster.KillAsync(lagging);
         var last = (await EntriesAsync(cluster, lagging)).Max();
 
-        await FillUntilAsync("the logs are cut", others, () => others.TrueForAll(member => !File.Exists(FirstSegment(cluster, member.Id))));
+        await FillUntilAsync("the logs are cut", others, () =>
+            others.TrueForAll(member => !File.Exists(FirstSegment(cluster, member.Id)))
+        );
         await requests.RepeatAsync(others);
 
         cluster.StartMember(lagging);
@@ -76,7 +82,10 @@ public sealed class ExactlyOnceTests
         await requests.RepeatAsync(cluster.Members);
         await requests.ReuseKeysAsync(cluster.Members);
         var entries = await EntriesAsync(cluster, lagging);
-        Assert.True(entries.Contains(last) && !entries.Contains(last + 1), "The member got entries that a snapshot should have stood for.");
+        Assert.True(
+            entries.Contains(last) && !entries.Contains(last + 1),
+            "The member got entries that a snapshot should have stood for."
+        );
 
         // What the snapshot brought survives a restart of its own.
         await cluster.KillAsync(lagging);
@@ -96,7 +105,10 @@ public sealed class ExactlyOnceTests
         {
             var headers = round % 2 == 0 ? Requests.NewKey() : requests.NewNumber();
             var (one, other) = (cluster.Members[round % 3], cluster.Members[(round + 1) % 3]);
-            var answers = await Task.WhenAll(requests.SendAsync(one, 2, headers), requests.SendAsync(other, 2, headers));
+            var answers = await Task.WhenAll(
+                requests.SendAsync(one, 2, headers),
+                requests.SendAsync(other, 2, headers)
+            );
             Assert.Equal([(round * 2) + 1, (round * 2) + 1], answers.Select(answer => answer.First));
         }
 
@@ -113,7 +125,10 @@ public sealed class ExactlyOnceTests
     private static async Task FillUntilAsync(string what, List<MemberApi> members, Func<bool> condition)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        var callers = Enumerable.Range(0, 64).Select(number => FillAsync(members[number % members.Count], stop.Token)).ToList();
+        var callers = Enumerable
+            .Range(0, 64)
+            .Select(number => FillAsync(members[number % members.Count], stop.Token))
+            .ToList();
         try
         {
             await Until.TrueAsync(what, condition, TimeSpan.FromMinutes(3));
@@ -137,11 +152,18 @@ public sealed class ExactlyOnceTests
     /// <summary>The indexes of all entries in a member's log, which may be running.</summary>
     private static async Task<HashSet<long>> EntriesAsync(ServedCluster cluster, int member)
     {
-        var log = await RunningProgram.RunAsync(cluster.Folder, Repository.Ordo, ["wal", cluster.DataOf(member), "--json"]);
-        return [.. from line in log.Succeeded()
-                   let item = JsonDocument.Parse(line).RootElement
-                   where item.GetProperty("item").GetString() == "record"
-                   from entry in item.GetProperty("entries").EnumerateArray()
-                   select entry.GetProperty("index").GetInt64()];
+        var log = await RunningProgram.RunAsync(
+            cluster.Folder,
+            Repository.Ordo,
+            ["wal", cluster.DataOf(member), "--json"]
+        );
+        return
+        [
+            .. from line in log.Succeeded()
+            let item = JsonDocument.Parse(line).RootElement
+            where item.GetProperty("item").GetString() == "record"
+            from entry in item.GetProperty("entries").EnumerateArray()
+            select entry.GetProperty("index").GetInt64(),
+        ];
     }
 }

@@ -56,7 +56,10 @@ internal sealed class Requests(string sequence, long session)
             foreach (var request in _all)
             {
                 var answer = await SendAsync(member, request.Count, request.Headers);
-                Assert.True(answer.Status == HttpStatusCode.OK, $"Member {member.Id}, {string.Join(", ", request.Headers)}: {answer.Text}");
+                Assert.True(
+                    answer.Status == HttpStatusCode.OK,
+                    $"Member {member.Id}, {string.Join(", ", request.Headers)}: {answer.Text}"
+                );
                 Assert.Equal(request.First, answer.First);
                 Assert.Equal(request.First + request.Count - 1, answer.Json.GetProperty("last").GetInt64());
             }

@@ -10,7 +10,9 @@ namespace Ordo.Lab.Tests;
 
 /// <summary>The lab as Chromium shows it.</summary>
 [Tier(TestTier.All)]
-public sealed partial class LabPageTests(Chromium chromium, LabServer lab) : IClassFixture<Chromium>, IClassFixture<LabServer>
+public sealed partial class LabPageTests(Chromium chromium, LabServer lab)
+    : IClassFixture<Chromium>,
+        IClassFixture<LabServer>
 {
     private const string Start = "#seed=7&members=5";
 
@@ -19,9 +21,19 @@ public sealed partial class LabPageTests(Chromium chromium, LabServer lab) : ICl
     {
         get
         {
-            using var tours = JsonDocument.Parse(File.ReadAllBytes(Path.Combine(Repository.Root, "lab/Ordo.Lab/wwwroot/tours.json")));
+            using var tours = JsonDocument.Parse(
+                File.ReadAllBytes(Path.Combine(Repository.Root, "lab/Ordo.Lab/wwwroot/tours.json"))
+            );
             var broken = tours.RootElement.EnumerateArray().Where(tour => tour.TryGetProperty("defect", out _));
-            return [.. broken.Select(tour => (tour.GetProperty("name").GetString()!, tour.GetProperty("steps").EnumerateArray().Last().GetProperty("lamp").GetString()!))];
+            return
+            [
+                .. broken.Select(tour =>
+                    (
+                        tour.GetProperty("name").GetString()!,
+                        tour.GetProperty("steps").EnumerateArray().Last().GetProperty("lamp").GetString()!
+                    )
+                ),
+            ];
         }
     }
 
@@ -74,7 +86,8 @@ public sealed partial class LabPageTests(Chromium chromium, LabServer lab) : ICl
         var (page, complaints) = await OpenAsync(Start);
         await page.GetByLabel("Tours").SelectOptionAsync("A leader dies");
         await page.GetByRole(AriaRole.Button, new() { Name = "Nothing more, until it is back" }).ClickAsync();
-        await Expect(page.Locator(".verdict")).ToHaveTextAsync("Not quite. The answer was: “One of the others leads within a moment”.");
+        await Expect(page.Locator(".verdict"))
+            .ToHaveTextAsync("Not quite. The answer was: “One of the others leads within a moment”.");
         await Expect(page.Locator("#members .leader")).ToHaveAttributeAsync("aria-label", "Member 3, leader in term 2");
         await Expect(page.Locator("#members .down")).ToHaveCountAsync(1);
         await page.Keyboard.PressAsync("Enter"); // The first answer of the next question has the focus.
@@ -84,7 +97,10 @@ public sealed partial class LabPageTests(Chromium chromium, LabServer lab) : ICl
 
     [Theory]
     [MemberData(nameof(BrokenMachines))]
-    public async Task A_machine_that_is_broken_on_purpose_puts_out_the_lamp_that_its_tour_names(string tour, string lamp)
+    public async Task A_machine_that_is_broken_on_purpose_puts_out_the_lamp_that_its_tour_names(
+        string tour,
+        string lamp
+    )
     {
         var (page, complaints) = await OpenAsync(Start);
         await page.GetByLabel("Tours").SelectOptionAsync(tour);
@@ -111,7 +127,13 @@ public sealed partial class LabPageTests(Chromium chromium, LabServer lab) : ICl
         await page.Mouse.DownAsync();
         await page.Mouse.MoveAsync(to.X, to.Y);
         await page.Mouse.UpAsync();
-        await Expect(page.GetByRole(AriaRole.Button, new() { Name = "Line between 1 and 3: nothing from 1 reaches 3; join it" })).ToHaveCountAsync(1);
+        await Expect(
+                page.GetByRole(
+                    AriaRole.Button,
+                    new() { Name = "Line between 1 and 3: nothing from 1 reaches 3; join it" }
+                )
+            )
+            .ToHaveCountAsync(1);
         await Expect(page).ToHaveURLAsync(new Regex("do=mute-1-3@2&"));
         complaints.None();
     }
@@ -121,9 +143,13 @@ public sealed partial class LabPageTests(Chromium chromium, LabServer lab) : ICl
     {
         var (page, complaints) = await OpenAsync($"{Start}&at=2");
         await Expect(page.Locator("#diagram")).ToBeVisibleAsync();
-        var file = await page.RunAndWaitForDownloadAsync(() => page.GetByRole(AriaRole.Button, new() { Name = "Save as SVG" }).ClickAsync());
+        var file = await page.RunAndWaitForDownloadAsync(() =>
+            page.GetByRole(AriaRole.Button, new() { Name = "Save as SVG" }).ClickAsync()
+        );
         var picture = XDocument.Load(await file.PathAsync());
-        Assert.Contains(picture.Descendants(), element => element.Name.LocalName == "line" && element.Attribute("marker-end") is not null);
+        Assert.Contains(picture.Descendants(), element =>
+            element.Name.LocalName == "line" && element.Attribute("marker-end") is not null
+        );
         complaints.None();
     }
 
@@ -140,7 +166,9 @@ public sealed partial class LabPageTests(Chromium chromium, LabServer lab) : ICl
     /// <summary>The address of a page that stands still brings the same state in another one.</summary>
     private async Task ShowsTheSameAnewAsync(IPage page)
     {
-        await Until.TrueAsync("the address names the moment", async () => page.Url.Contains($"&at={await SecondsAsync(page)}&", StringComparison.Ordinal));
+        await Until.TrueAsync("the address names the moment", async () =>
+            page.Url.Contains($"&at={await SecondsAsync(page)}&", StringComparison.Ordinal)
+        );
         await page.Locator("#members .leader").ClickAsync();
         var state = await page.Locator("#state").InnerTextAsync();
         Assert.Matches("state [0-9a-f-]+ after [0-9]+ commands", state);
@@ -165,9 +193,14 @@ public sealed partial class LabPageTests(Chromium chromium, LabServer lab) : ICl
         return (box.X + (box.Width / 2), box.Y + (box.Height / 2));
     }
 
-    private static async Task<int> LastOrderAsync(IPage page) => int.Parse(OrderId().Match(await page.Locator("#last").InnerTextAsync()).Groups["id"].Value, CultureInfo.InvariantCulture);
+    private static async Task<int> LastOrderAsync(IPage page) =>
+        int.Parse(
+            OrderId().Match(await page.Locator("#last").InnerTextAsync()).Groups["id"].Value,
+            CultureInfo.InvariantCulture
+        );
 
-    private static async Task<double> SecondsAsync(IPage page) => double.Parse((await page.Locator("#now").InnerTextAsync()).Split(' ')[0], CultureInfo.InvariantCulture);
+    private static async Task<double> SecondsAsync(IPage page) =>
+        double.Parse((await page.Locator("#now").InnerTextAsync()).Split(' ')[0], CultureInfo.InvariantCulture);
 
     [GeneratedRegex("orders (?<id>[0-9]+)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 60_000)]
     private static partial Regex OrderId();

@@ -10,7 +10,11 @@ public sealed class LabServer : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _program = RunningProgram.Ordo(Repository.Root, "lab", "--port", $"{FreePorts.Tcp()}");
-        await Until.TrueAsync(() => $"the page is served: {string.Join('\n', _program.Errors)}", () => Task.FromResult(_program.Output.Count > 0 || _program.Exited.IsCompleted), TimeSpan.FromMinutes(10));
+        await Until.TrueAsync(
+            () => $"the page is served: {string.Join('\n', _program.Errors)}",
+            () => Task.FromResult(_program.Output.Count > 0 || _program.Exited.IsCompleted),
+            TimeSpan.FromMinutes(10)
+        );
         Address = await _program.LineAsync(line => line.StartsWith("http", StringComparison.Ordinal));
     }
 

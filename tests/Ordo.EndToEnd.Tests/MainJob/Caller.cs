@@ -9,7 +9,10 @@ namespace Ordo.EndToEnd.Tests.MainJob;
 /// <param name="Retries">How often it had to ask again.</param>
 internal readonly record struct Call(long Id, long Began, long Ended, int Retries);
 
-/// <summary>Asks for one id at a time until it is told to stop; <paramref name="ask"/> gets the number of the call, and gives the id and how often it had to ask again.</summary>
+/// <summary>
+/// Asks for one id at a time until it is told to stop; <paramref name="ask"/> gets the number of the call, and gives
+/// the id and how often it had to ask again.
+/// </summary>
 internal sealed class Caller(Func<int, Task<(long Id, int Retries)>> ask)
 {
     private readonly List<Call> _calls = [];

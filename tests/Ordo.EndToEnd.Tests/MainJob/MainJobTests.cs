@@ -11,7 +11,10 @@ public sealed class MainJobTests
     private const int CallersPerMember = 4;
     private const int ClientCallers = 48;
 
-    /// <summary>No timed test: far above the bar of 1 s, which the figures that are told are held against; only callers that hang meet this.</summary>
+    /// <summary>
+    /// No timed test: far above the bar of 1 s, which the figures that are told are held against; only callers that
+    /// hang meet this.
+    /// </summary>
     private static readonly TimeSpan GapLimit = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(1);
@@ -22,7 +25,10 @@ public sealed class MainJobTests
         var (kills, ids) = TestRun.Tier == TestTier.All ? (20, 100_000) : (3, 1_000);
         await using var cluster = await UpCluster.StartAsync(3, "--processes", "--restart");
         var began = Stopwatch.GetTimestamp();
-        var callers = Enumerable.Range(0, cluster.Members.Count * CallersPerMember).Select(number => RestCaller.Create(number, cluster.Members, Sequence)).ToList();
+        var callers = Enumerable
+            .Range(0, cluster.Members.Count * CallersPerMember)
+            .Select(number => RestCaller.Create(number, cluster.Members, Sequence))
+            .ToList();
         var (history, killings) = await CallWhileKillingAsync(cluster, callers, kills, ids);
         var took = Stopwatch.GetElapsedTime(began);
 
@@ -34,14 +40,16 @@ public sealed class MainJobTests
 
         var gaps = killings.Select(kill => history.GapAfter(kill.Instant, kill.Gone)).Order().ToList();
         var (median, worst) = (gaps[gaps.Count / 2].TotalMilliseconds, gaps[^1].TotalMilliseconds);
-        Notes.Write("main-job.txt",
-        [
-            $"main job: {history.Count} ids, {kills} leader kills, {3 * CallersPerMember} callers on 3 members, {took.TotalSeconds:0} s",
-            $"main job: every id 1 to {history.Count} once, in real-time order; after a kill of all members the next id is {next}",
-            $"main job: gap until the next id: median {median:0} ms, worst {worst:0} ms (bars: 500 ms, 1000 ms)",
-            $"main job: calls: median {history.Median.TotalMilliseconds:0.0} ms, longest {history.Longest.TotalMilliseconds:0} ms, "
-                + $"{history.Retried} had to ask again",
-        ]);
+        Notes.Write(
+            "main-job.txt",
+            [
+                $"main job: {history.Count} ids, {kills} leader kills, {3 * CallersPerMember} callers on 3 members, {took.TotalSeconds:0} s",
+                $"main job: every id 1 to {history.Count} once, in real-time order; after a kill of all members the next id is {next}",
+                $"main job: gap until the next id: median {median:0} ms, worst {worst:0} ms (bars: 500 ms, 1000 ms)",
+                $"main job: calls: median {history.Median.TotalMilliseconds:0.0} ms, longest {history.Longest.TotalMilliseconds:0} ms, "
+                    + $"{history.Retried} had to ask again",
+            ]
+        );
         Assert.True(gaps[^1] < GapLimit, $"The longest gap was {gaps[^1]}.");
     }
 
@@ -55,26 +63,34 @@ public sealed class MainJobTests
         await using var second = ClientOf(cluster, 1);
         await using var third = ClientOf(cluster, 2);
         IOrdoClient[] clients = [first, second, third];
-        var callers = Enumerable.Range(0, ClientCallers).Select(number => ClientCaller(clients[number % 3], number)).ToList();
+        var callers = Enumerable
+            .Range(0, ClientCallers)
+            .Select(number => ClientCaller(clients[number % 3], number))
+            .ToList();
         var (history, killings) = await CallWhileKillingAsync(cluster, callers, kills, ids);
 
         history.IsGapFree();
         history.IsInRealTimeOrder();
         KeepLog("client-job.log", cluster, history, killings);
         var gaps = killings.Select(kill => history.GapAfter(kill.Instant, kill.Gone)).Order().ToList();
-        Notes.Write("client-job.txt",
-        [
-            $"client library: {history.Count} ids, {kills} leader kills, {ClientCallers} callers over 3 clients: each id once, in real-time order, no call failed",
-            $"client library: gap until the next id: median {gaps[gaps.Count / 2].TotalMilliseconds:0} ms, worst {gaps[^1].TotalMilliseconds:0} ms; "
-                + $"calls: median {history.Median.TotalMilliseconds:0.0} ms, longest {history.Longest.TotalMilliseconds:0} ms",
-        ]);
+        Notes.Write(
+            "client-job.txt",
+            [
+                $"client library: {history.Count} ids, {kills} leader kills, {ClientCallers} callers over 3 clients: each id once, in real-time order, no call failed",
+                $"client library: gap until the next id: median {gaps[gaps.Count / 2].TotalMilliseconds:0} ms, worst {gaps[^1].TotalMilliseconds:0} ms; "
+                    + $"calls: median {history.Median.TotalMilliseconds:0.0} ms, longest {history.Longest.TotalMilliseconds:0} ms",
+            ]
+        );
         Assert.True(gaps[^1] < GapLimit, $"The longest gap was {gaps[^1]}.");
     }
 
     private static OrdoClient ClientOf(UpCluster cluster, int at) =>
         new(new OrdoClientOptions { Endpoints = [$"127.0.0.1:{cluster.Members[at].Port}"], Timeout = Until.Limit });
 
-    /// <summary>A caller without a key: nothing but the library's session keeps its ids from being given twice. Some of its calls are cancelled, and their ids are known all the same.</summary>
+    /// <summary>
+    /// A caller without a key: nothing but the library's session keeps its ids from being given twice. Some of its
+    /// calls are cancelled, and their ids are known all the same.
+    /// </summary>
     private static Caller ClientCaller(IOrdoClient client, int number)
     {
         var sequence = client.Sequence(Sequence);
@@ -106,7 +122,11 @@ public sealed class MainJobTests
 
     /// <summary>Has all callers ask until the leader was killed so many times and so many ids were given.</summary>
     private static async Task<(History History, IReadOnlyList<Killing> Killings)> CallWhileKillingAsync(
-        UpCluster cluster, List<Caller> callers, int kills, int ids)
+        UpCluster cluster,
+        List<Caller> callers,
+        int kills,
+        int ids
+    )
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         var running = callers.Select(caller => Task.Run(() => caller.RunAsync(stop.Token))).ToList();
@@ -120,7 +140,11 @@ public sealed class MainJobTests
             }
 
             await CallForAsync(callers, Rest);
-            await Until.TrueAsync($"{ids} ids", () => callers.Sum(caller => caller.Count) >= ids, TimeSpan.FromMinutes(5));
+            await Until.TrueAsync(
+                $"{ids} ids",
+                () => callers.Sum(caller => caller.Count) >= ids,
+                TimeSpan.FromMinutes(5)
+            );
         }
         finally
         {
@@ -162,12 +186,15 @@ public sealed class MainJobTests
         return (await cluster.Member(2).NextAsync(Sequence)).First;
     }
 
-    /// <summary>What the members said of themselves, and the kills among it: for whoever wants to know what made a gap long.</summary>
+    /// <summary>
+    /// What the members said of themselves, and the kills among it: for whoever wants to know what made a gap long.
+    /// </summary>
     private static void KeepLog(string name, UpCluster cluster, History history, IReadOnlyList<Killing> killings)
     {
         var kills = killings.Select(kill =>
             $"{kill.Time:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} member {kill.Victim} is killed: "
-            + $"{history.GapAfter(kill.Instant, kill.Gone).TotalMilliseconds:0} ms to the next id");
+            + $"{history.GapAfter(kill.Instant, kill.Gone).TotalMilliseconds:0} ms to the next id"
+        );
         var lines = cluster.Up.Errors.Concat(kills).Order(StringComparer.Ordinal);
         File.WriteAllLines(Path.Combine(Repository.Root, "artifacts", name), lines);
     }

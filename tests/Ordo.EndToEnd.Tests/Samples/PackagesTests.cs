@@ -18,26 +18,57 @@ public sealed class PackagesTests : IDisposable
     [Fact]
     public async Task The_shop_builds_from_the_packages_and_numbers_its_invoices()
     {
-        string[] packed = ["-p:NoBuild=true", $"-p:Configuration={Repository.Configuration}", $"-p:PackageVersion={Version}", $"-p:PackageOutputPath={_folder["packages"]}"];
-        await DotnetAsync(Repository.Root, ["msbuild", "eng/packages.proj", .. packed, "-p:IncludeSymbols=false", "-p:EnablePackageValidation=false"]);
+        string[] packed =
+        [
+            "-p:NoBuild=true",
+            $"-p:Configuration={Repository.Configuration}",
+            $"-p:PackageVersion={Version}",
+            $"-p:PackageOutputPath={_folder["packages"]}",
+        ];
+        await DotnetAsync(
+            Repository.Root,
+            ["msbuild", "eng/packages.proj", .. packed, "-p:IncludeSymbols=false", "-p:EnablePackageValidation=false"]
+        );
         TakeShopAlone(_folder["source"]);
         await DotnetAsync(_folder["source"], ["build", "-o", _folder["built"]]);
 
-        await using var shop = RunningSample.StartProgram(Path.Combine(_folder["built"], "Shop"), _folder["shop"], "--urls", "http://127.0.0.1:0");
+        await using var shop = RunningSample.StartProgram(
+            Path.Combine(_folder["built"], "Shop"),
+            _folder["shop"],
+            "--urls",
+            "http://127.0.0.1:0"
+        );
         using var web = await shop.WebAsync();
-        using var answer = await web.PostAsJsonAsync("/orders", new { id = "o-1", customer = "Ada", cents = 1250 }, Cancellation);
-        Assert.Equal($"INV-{DateTime.Now.Year}-00001", (string?)JsonNode.Parse(await answer.Content.ReadAsStringAsync(Cancellation))!["number"]!);
+        using var answer = await web.PostAsJsonAsync(
+            "/orders",
+            new
+            {
+                id = "o-1",
+                customer = "Ada",
+                cents = 1250,
+            },
+            Cancellation
+        );
+        Assert.Equal(
+            $"INV-{DateTime.Now.Year}-00001",
+            (string?)JsonNode.Parse(await answer.Content.ReadAsStringAsync(Cancellation))!["number"]!
+        );
         Assert.Equal(0, await shop.StopAsync());
     }
 
     public void Dispose() => _folder.Dispose();
 
-    /// <summary>The sample with packages in place of the projects beside it. What others publish comes from where this repository's own build has it: nothing is downloaded.</summary>
+    /// <summary>
+    /// The sample with packages in place of the projects beside it. What others publish comes from where this
+    /// repository's own build has it: nothing is downloaded.
+    /// </summary>
     private void TakeShopAlone(string folder)
     {
         var sample = Path.Combine(Repository.Root, "samples", "Shop");
         Directory.CreateDirectory(folder);
-        foreach (var file in Directory.GetFiles(sample).Append(Path.Combine(Repository.Root, "Directory.Packages.props")))
+        foreach (
+            var file in Directory.GetFiles(sample).Append(Path.Combine(Repository.Root, "Directory.Packages.props"))
+        )
         {
             File.Copy(file, Path.Combine(folder, Path.GetFileName(file)));
         }
@@ -46,12 +77,18 @@ public sealed class PackagesTests : IDisposable
         var text = File.ReadAllText(project);
         foreach (var name in new[] { "Ordo.Client", "Ordo.Server" })
         {
-            text = text.Replace($"""<ProjectReference Include="../../src/{name}/{name}.csproj" />""", $"""<PackageReference Include="{name}" VersionOverride="{Version}" />""", StringComparison.Ordinal);
+            text = text.Replace(
+                $"""<ProjectReference Include="../../src/{name}/{name}.csproj" />""",
+                $"""<PackageReference Include="{name}" VersionOverride="{Version}" />""",
+                StringComparison.Ordinal
+            );
         }
 
         Assert.DoesNotContain("ProjectReference", text, StringComparison.Ordinal);
         File.WriteAllText(project, text);
-        File.WriteAllText(Path.Combine(folder, "Directory.Build.props"), $"""
+        File.WriteAllText(
+            Path.Combine(folder, "Directory.Build.props"),
+            $"""
             <Project>
               <PropertyGroup>
                 <TargetFramework>net10.0</TargetFramework>
@@ -63,19 +100,26 @@ public sealed class PackagesTests : IDisposable
                 <RestoreFallbackFolders>{string.Join(';', PackageFolders())}</RestoreFallbackFolders>
               </PropertyGroup>
             </Project>
-            """);
+            """
+        );
     }
 
     private static IEnumerable<string> PackageFolders()
     {
-        using var restored = JsonDocument.Parse(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "../../../obj/Shop/project.assets.json")));
+        using var restored = JsonDocument.Parse(
+            File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "../../../obj/Shop/project.assets.json"))
+        );
         return [.. restored.RootElement.GetProperty("packageFolders").EnumerateObject().Select(folder => folder.Name)];
     }
 
     private static async Task DotnetAsync(string folder, string[] arguments)
     {
         // A node that stays would hold the output open.
-        var ended = await RunningProgram.RunAsync(folder, "dotnet", [.. arguments, "-v:q", "-nologo", "-nodeReuse:false"]);
+        var ended = await RunningProgram.RunAsync(
+            folder,
+            "dotnet",
+            [.. arguments, "-v:q", "-nologo", "-nodeReuse:false"]
+        );
         Assert.True(ended.ExitCode == 0, string.Join('\n', ended.Output));
     }
 }

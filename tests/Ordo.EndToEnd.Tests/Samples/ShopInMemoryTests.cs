@@ -11,20 +11,29 @@ using Ordo.Testing;
 
 namespace Ordo.Samples.Tests;
 
-/// <summary>The shop as users of Ordo test their own programs: whole, inside a test, with its member in memory.</summary>
+/// <summary>
+/// The shop as users of Ordo test their own programs: whole, inside a test, with its member in memory.
+/// </summary>
 [Tier(TestTier.Default)]
 public sealed class ShopInMemoryTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
     private readonly FakeTimeProvider _clock = new(new DateTimeOffset(2026, 12, 24, 12, 0, 0, TimeSpan.Zero));
 
-    public ShopInMemoryTests() => _clock.SetLocalTimeZone(TimeZoneInfo.CreateCustomTimeZone("shop", TimeSpan.FromHours(2), "shop", "shop"));
+    public ShopInMemoryTests() =>
+        _clock.SetLocalTimeZone(TimeZoneInfo.CreateCustomTimeZone("shop", TimeSpan.FromHours(2), "shop", "shop"));
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData("Ordo:data=real-data", "Ordo:listen=192.0.2.1", "Ordo:apiPort=7410")] // An address that no machine has: a port would fail the start.
-    [InlineData("Ordo:member=2", "Ordo:cluster:members:0:id=1", "Ordo:cluster:members:0:address=192.0.2.1", "Ordo:cluster:members:1:id=2", "Ordo:cluster:members:1:address=192.0.2.2")]
+    [InlineData(
+        "Ordo:member=2",
+        "Ordo:cluster:members:0:id=1",
+        "Ordo:cluster:members:0:address=192.0.2.1",
+        "Ordo:cluster:members:1:id=2",
+        "Ordo:cluster:members:1:address=192.0.2.2"
+    )]
     [InlineData("Ordo:Endpoints:0=192.0.2.1:7410")] // The shop takes the client of a cluster then.
     public async Task Its_member_touches_no_file_and_no_port_whatever_the_configuration_says(params string[] settings)
     {
@@ -33,7 +42,15 @@ public sealed class ShopInMemoryTests : IDisposable
         Assert.Equal("INV-2026-00001", await OrderAsync(web, "o-1"));
         Assert.Equal("INV-2026-00002", await OrderAsync(web, "o-2"));
         Assert.Equal("Healthy", await web.GetStringAsync(new Uri("/health", UriKind.Relative), Cancellation));
-        Assert.Equal(2, (await shop.Services.GetRequiredService<IOrdoClient>().Sequence("invoices").GetAsync(cancellationToken: Cancellation))!.Last);
+        Assert.Equal(
+            2,
+            (
+                await shop
+                    .Services.GetRequiredService<IOrdoClient>()
+                    .Sequence("invoices")
+                    .GetAsync(cancellationToken: Cancellation)
+            )!.Last
+        );
         Assert.Equal(["shop.db"], Directory.GetFileSystemEntries(_folder["shop"]).Select(Path.GetFileName));
     }
 
@@ -65,15 +82,25 @@ public sealed class ShopInMemoryTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private WebApplicationFactory<Program> Start(params string[] settings) => new WebApplicationFactory<Program>().WithWebHostBuilder(web =>
-    {
-        web.UseContentRoot(Directory.CreateDirectory(_folder["shop"]).FullName);
-        Array.ForEach(settings, setting => web.UseSetting(setting.Split('=')[0], setting.Split('=')[1]));
-        web.ConfigureTestServices(services => services.UseOrdoInMemory().AddSingleton<TimeProvider>(_clock));
-    });
+    private WebApplicationFactory<Program> Start(params string[] settings) =>
+        new WebApplicationFactory<Program>().WithWebHostBuilder(web =>
+        {
+            web.UseContentRoot(Directory.CreateDirectory(_folder["shop"]).FullName);
+            Array.ForEach(settings, setting => web.UseSetting(setting.Split('=')[0], setting.Split('=')[1]));
+            web.ConfigureTestServices(services => services.UseOrdoInMemory().AddSingleton<TimeProvider>(_clock));
+        });
 
     private static Task<HttpResponseMessage> PostAsync(HttpClient web, string order) =>
-        web.PostAsJsonAsync("/orders", new { id = order, customer = "Ada", cents = 1250 }, Cancellation);
+        web.PostAsJsonAsync(
+            "/orders",
+            new
+            {
+                id = order,
+                customer = "Ada",
+                cents = 1250,
+            },
+            Cancellation
+        );
 
     private static async Task<string> OrderAsync(HttpClient web, string order)
     {

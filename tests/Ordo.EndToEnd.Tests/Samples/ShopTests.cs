@@ -8,7 +8,8 @@ namespace Ordo.Samples.Tests;
 /// <summary>The shop as a process: its invoices have no gap, whatever becomes of its transactions.</summary>
 public sealed class ShopTests : IDisposable
 {
-    private const string RefuseInvoices = "CREATE TRIGGER refuse BEFORE INSERT ON documents BEGIN SELECT RAISE(ABORT, 'no paper'); END";
+    private const string RefuseInvoices =
+        "CREATE TRIGGER refuse BEFORE INSERT ON documents BEGIN SELECT RAISE(ABORT, 'no paper'); END";
 
     private readonly TemporaryFolder _folder = new();
 
@@ -20,11 +21,18 @@ public sealed class ShopTests : IDisposable
         await using var shop = Start();
         using var web = await shop.WebAsync();
         var first = await OrderAsync(web, "o-1");
-        Assert.Equal((Invoice(1), "o-1", "Ada", 1250, null), (first.Number, first.OrderId, first.Customer, first.Cents, first.TakesBack));
+        Assert.Equal(
+            (Invoice(1), "o-1", "Ada", 1250, null),
+            (first.Number, first.OrderId, first.Customer, first.Cents, first.TakesBack)
+        );
         Assert.Equal(Invoice(2), (await OrderAsync(web, "o-2")).Number);
         Assert.Equal(first, await OrderAsync(web, "o-1"));
         Assert.Equal(["o-1", "o-2"], (await BookAsync(web)).Select(invoice => invoice.OrderId));
-        Assert.Contains("<title>Shop</title>", await web.GetStringAsync(new Uri("/", UriKind.Relative), Cancellation), StringComparison.Ordinal);
+        Assert.Contains(
+            "<title>Shop</title>",
+            await web.GetStringAsync(new Uri("/", UriKind.Relative), Cancellation),
+            StringComparison.Ordinal
+        );
         Assert.Equal("Healthy", await web.GetStringAsync(new Uri("/health", UriKind.Relative), Cancellation));
         using var wrong = await PostAsync(web, "o 1");
         Assert.Equal(HttpStatusCode.BadRequest, wrong.StatusCode);
@@ -47,14 +55,23 @@ public sealed class ShopTests : IDisposable
         Execute("DROP TRIGGER refuse");
         Assert.Equal(Invoice(3), (await OrderAsync(web, "o-3")).Number); // 2 belongs to the order that failed, whoever comes meanwhile.
         Assert.Equal(Invoice(2), (await OrderAsync(web, "o-2")).Number);
-        Assert.Equal([Invoice(1), Invoice(2), Invoice(3)], (await BookAsync(web)).Select(invoice => invoice.Number).Order());
+        Assert.Equal(
+            [Invoice(1), Invoice(2), Invoice(3)],
+            (await BookAsync(web)).Select(invoice => invoice.Number).Order()
+        );
     }
 
     [Fact]
     public async Task An_order_given_up_leaves_a_void_number_with_its_reason_and_an_invoice_is_taken_back_by_a_credit_note()
     {
         var port = FreePorts.Tcp();
-        await using var cluster = RunningSample.Start("Worker", _folder["cluster"], "--Every", "1.00:00:00", $"--Ordo:apiPort={port}");
+        await using var cluster = RunningSample.Start(
+            "Worker",
+            _folder["cluster"],
+            "--Every",
+            "1.00:00:00",
+            $"--Ordo:apiPort={port}"
+        );
         await cluster.LineAsync("ticket 1");
         await using var shop = Start($"--Ordo:Endpoints:0=127.0.0.1:{port}");
         using var web = await shop.WebAsync();
@@ -74,10 +91,16 @@ public sealed class ShopTests : IDisposable
         using var again = await PostAsync(web, "o-1");
         Assert.Equal(HttpStatusCode.Conflict, again.StatusCode); // An order that was given up is not placed by sending it again.
         Assert.Equal(Invoice(3), (await OrderAsync(web, "o-3")).Number);
-        Assert.Equal([Invoice(2), Invoice(1, "CN"), Invoice(3)], (await BookAsync(web)).Select(document => document.Number));
+        Assert.Equal(
+            [Invoice(2), Invoice(1, "CN"), Invoice(3)],
+            (await BookAsync(web)).Select(document => document.Number)
+        );
 
         using var api = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
-        var register = await api.GetStringAsync(new Uri($"/v1/sequences/invoices/register?number={Invoice(1)}", UriKind.Relative), Cancellation);
+        var register = await api.GetStringAsync(
+            new Uri($"/v1/sequences/invoices/register?number={Invoice(1)}", UriKind.Relative),
+            Cancellation
+        );
         Assert.Contains("\"reason\":\"order o-1: no answer\"", register, StringComparison.Ordinal);
     }
 
@@ -85,13 +108,26 @@ public sealed class ShopTests : IDisposable
     public async Task Numbers_that_are_used_up_are_no_reason_to_send_the_order_again()
     {
         var port = FreePorts.Tcp();
-        await using var cluster = RunningSample.Start("Worker", _folder["cluster"], "--Every", "1.00:00:00", $"--Ordo:apiPort={port}");
+        await using var cluster = RunningSample.Start(
+            "Worker",
+            _folder["cluster"],
+            "--Every",
+            "1.00:00:00",
+            $"--Ordo:apiPort={port}"
+        );
         await cluster.LineAsync("ticket 1");
         using var api = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         using var created = await api.PutAsJsonAsync(
             new Uri("/v1/sequences/invoices", UriKind.Relative),
-            new { format = "INV-{yyyy}-{id:00000}", period = "year", chronological = true, starts = new Dictionary<string, long> { [$"{DateTime.Now.Year}"] = long.MaxValue - 1 } },
-            Cancellation);
+            new
+            {
+                format = "INV-{yyyy}-{id:00000}",
+                period = "year",
+                chronological = true,
+                starts = new Dictionary<string, long> { [$"{DateTime.Now.Year}"] = long.MaxValue - 1 },
+            },
+            Cancellation
+        );
         created.EnsureSuccessStatusCode();
         await using var shop = Start($"--Ordo:Endpoints:0=127.0.0.1:{port}");
         using var web = await shop.WebAsync();
@@ -123,7 +159,13 @@ public sealed class ShopTests : IDisposable
     public async Task With_a_cluster_named_it_takes_its_numbers_there()
     {
         var port = FreePorts.Tcp();
-        await using var cluster = RunningSample.Start("Worker", _folder["cluster"], "--Every", "1.00:00:00", $"--Ordo:apiPort={port}");
+        await using var cluster = RunningSample.Start(
+            "Worker",
+            _folder["cluster"],
+            "--Every",
+            "1.00:00:00",
+            $"--Ordo:apiPort={port}"
+        );
         await cluster.LineAsync("ticket 1");
         await using var shop = Start($"--Ordo:Endpoints:0=127.0.0.1:{port}");
         using var web = await shop.WebAsync();
@@ -135,10 +177,20 @@ public sealed class ShopTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private RunningSample Start(params string[] arguments) => RunningSample.Start("Shop", _folder["shop"], ["--urls", "http://127.0.0.1:0", .. arguments]);
+    private RunningSample Start(params string[] arguments) =>
+        RunningSample.Start("Shop", _folder["shop"], ["--urls", "http://127.0.0.1:0", .. arguments]);
 
     private static Task<HttpResponseMessage> PostAsync(HttpClient web, string order) =>
-        web.PostAsJsonAsync("/orders", new { id = order, customer = "Ada", cents = 1250 }, Cancellation);
+        web.PostAsJsonAsync(
+            "/orders",
+            new
+            {
+                id = order,
+                customer = "Ada",
+                cents = 1250,
+            },
+            Cancellation
+        );
 
     private static async Task<Document> OrderAsync(HttpClient web, string order)
     {
@@ -147,7 +199,11 @@ public sealed class ShopTests : IDisposable
     }
 
     private static Task<HttpResponseMessage> CancelAsync(HttpClient web, string order) =>
-        web.PostAsync(new Uri($"/orders/{order}/cancel?reason=no+answer", UriKind.Relative), content: null, Cancellation);
+        web.PostAsync(
+            new Uri($"/orders/{order}/cancel?reason=no+answer", UriKind.Relative),
+            content: null,
+            Cancellation
+        );
 
     /// <summary>A number of this year, which is that of the machine's time zone.</summary>
     private static string Invoice(long id, string kind = "INV") => $"{kind}-{DateTime.Now.Year}-{id:00000}";
@@ -174,5 +230,12 @@ public sealed class ShopTests : IDisposable
         command.ExecuteNonQuery();
     }
 
-    private sealed record Document(string Number, DateOnly Date, string OrderId, string Customer, long Cents, string? TakesBack);
+    private sealed record Document(
+        string Number,
+        DateOnly Date,
+        string OrderId,
+        string Customer,
+        long Cents,
+        string? TakesBack
+    );
 }

@@ -10,7 +10,14 @@ public sealed class WorkerTests : IDisposable
     {
         for (var run = 0; run < 2; run++)
         {
-            await using var worker = RunningSample.Start("Worker", _folder["worker"], "--Every", "00:00:00.001", "--Count", "3");
+            await using var worker = RunningSample.Start(
+                "Worker",
+                _folder["worker"],
+                "--Every",
+                "00:00:00.001",
+                "--Count",
+                "3"
+            );
             for (var id = 1; id <= 3; id++)
             {
                 Assert.Equal((3 * run) + id, await worker.NumberAsync("ticket"));
@@ -24,7 +31,13 @@ public sealed class WorkerTests : IDisposable
     public async Task Two_workers_on_one_cluster_print_each_id_once()
     {
         var port = FreePorts.Tcp();
-        await using var cluster = RunningSample.Start("Worker", _folder["cluster"], "--Every", "1.00:00:00", $"--Ordo:apiPort={port}");
+        await using var cluster = RunningSample.Start(
+            "Worker",
+            _folder["cluster"],
+            "--Every",
+            "1.00:00:00",
+            $"--Ordo:apiPort={port}"
+        );
         Assert.Equal(1, await cluster.NumberAsync("ticket"));
         string[] arguments = ["--Every", "00:00:00.001", "--Count", "20", $"--Ordo:Endpoints:0=127.0.0.1:{port}"];
         await using var first = RunningSample.Start("Worker", _folder["first"], arguments);
@@ -38,10 +51,22 @@ public sealed class WorkerTests : IDisposable
     public async Task Numbers_that_are_used_up_end_it_with_their_reason()
     {
         var port = FreePorts.Tcp();
-        await using var cluster = RunningSample.Start("Worker", _folder["cluster"], "--Every", "1.00:00:00", $"--Ordo:apiPort={port}");
+        await using var cluster = RunningSample.Start(
+            "Worker",
+            _folder["cluster"],
+            "--Every",
+            "1.00:00:00",
+            $"--Ordo:apiPort={port}"
+        );
         Assert.Equal(1, await cluster.NumberAsync("ticket"));
         await RunningSample.LeaveOneIdAsync(port, "tickets");
-        await using var worker = RunningSample.Start("Worker", _folder["worker"], "--Every", "00:00:00.001", $"--Ordo:Endpoints:0=127.0.0.1:{port}");
+        await using var worker = RunningSample.Start(
+            "Worker",
+            _folder["worker"],
+            "--Every",
+            "00:00:00.001",
+            $"--Ordo:Endpoints:0=127.0.0.1:{port}"
+        );
         Assert.Equal(long.MaxValue, await worker.NumberAsync("ticket"));
         Assert.Equal(1, await worker.EndAsync());
         await worker.LineAsync("cannot give");
@@ -52,7 +77,9 @@ public sealed class WorkerTests : IDisposable
     {
         await using var worker = RunningSample.Start("Worker", _folder["worker"], "--Ordo:apiPort=70000");
         Assert.NotEqual(0, await worker.EndAsync());
-        Assert.Contains(worker.Told, line => line.Contains("Ordo:apiPort is '70000'; allowed: 0 to 65535 (0 for none).", StringComparison.Ordinal));
+        Assert.Contains(worker.Told, line =>
+            line.Contains("Ordo:apiPort is '70000'; allowed: 0 to 65535 (0 for none).", StringComparison.Ordinal)
+        );
     }
 
     public void Dispose() => _folder.Dispose();

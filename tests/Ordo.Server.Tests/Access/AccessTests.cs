@@ -27,12 +27,23 @@ public sealed class AccessTests
         await GrantSmallAsync(http);
 
         var open = new List<string>();
-        var endpoints = server.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>().Where(endpoint => !IsGrpc(endpoint)).ToList();
+        var endpoints = server
+            .Services.GetRequiredService<EndpointDataSource>()
+            .Endpoints.OfType<RouteEndpoint>()
+            .Where(endpoint => !IsGrpc(endpoint))
+            .ToList();
         foreach (var endpoint in endpoints)
         {
             foreach (var method in endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods)
             {
-                var path = string.Join('/', endpoint.RoutePattern.PathSegments.Select(segment => segment.Parts is [Microsoft.AspNetCore.Routing.Patterns.RoutePatternLiteralPart literal] ? literal.Content : "1"));
+                var path = string.Join(
+                    '/',
+                    endpoint.RoutePattern.PathSegments.Select(segment =>
+                        segment.Parts is [Microsoft.AspNetCore.Routing.Patterns.RoutePatternLiteralPart literal]
+                            ? literal.Content
+                            : "1"
+                    )
+                );
                 var stranger = await StatusAsync(http, method, path, token: null);
                 if (stranger != HttpStatusCode.Unauthorized)
                 {
@@ -42,11 +53,29 @@ public sealed class AccessTests
 
                 Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync(http, method, path, "wrong"));
                 var needs = endpoint.Metadata.GetMetadata<Need>()?.Right;
-                Assert.True((await StatusAsync(http, method, path, Small) == HttpStatusCode.Forbidden) == (needs != State.Right.None), $"{method} {path}");
+                Assert.True(
+                    (await StatusAsync(http, method, path, Small) == HttpStatusCode.Forbidden)
+                        == (needs != State.Right.None),
+                    $"{method} {path}"
+                );
             }
         }
 
-        Assert.Equal(["/", "/charts.js", "/favicon.svg", "/health/live", "/health/ready", "/openapi/{documentName}.json", "/registers", "/registers.js", "/status.css", "/status.js"], open.Order(StringComparer.Ordinal));
+        Assert.Equal(
+            [
+                "/",
+                "/charts.js",
+                "/favicon.svg",
+                "/health/live",
+                "/health/ready",
+                "/openapi/{documentName}.json",
+                "/registers",
+                "/registers.js",
+                "/status.css",
+                "/status.js",
+            ],
+            open.Order(StringComparer.Ordinal)
+        );
     }
 
     [Fact]
@@ -59,7 +88,14 @@ public sealed class AccessTests
 
         using var channel = GrpcChannel.ForAddress(http.BaseAddress!);
         var free = new List<string>();
-        foreach (var method in new[] { Sequences.Descriptor, Protocol.V1.Topics.Descriptor, Protocol.V1.Cluster.Descriptor }.SelectMany(service => service.Methods))
+        foreach (
+            var method in new[]
+            {
+                Sequences.Descriptor,
+                Protocol.V1.Topics.Descriptor,
+                Protocol.V1.Cluster.Descriptor,
+            }.SelectMany(service => service.Methods)
+        )
         {
             Assert.Equal(StatusCode.Unauthenticated, await CodeAsync(channel, method, token: null));
             Assert.Equal(StatusCode.Unauthenticated, await CodeAsync(channel, method, "wrong"));
@@ -69,7 +105,10 @@ public sealed class AccessTests
             }
         }
 
-        Assert.Equal(["CloseSession", "Describe", "NextStream", "OpenSession", "PublishStream"], free.Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["CloseSession", "Describe", "NextStream", "OpenSession", "PublishStream"],
+            free.Order(StringComparer.Ordinal)
+        );
 
         // Of a stream each item is judged by itself, and a right that comes or goes counts at once.
         using var stream = new Sequences.SequencesClient(channel).NextStream(Headers(Small), cancellationToken: Token);
@@ -90,26 +129,53 @@ public sealed class AccessTests
     private static async Task GrantSmallAsync(HttpClient http, string right = "read")
     {
         var digest = Convert.ToHexStringLower(AccessGate.DigestOf(Small));
-        await Until.TrueAsync("the user is known", async () => await StatusAsync(http, "PUT", "/v1/access/small", Admin, $$"""{"tokenSha256":"{{digest}}","{{right}}":["zzz"]}""") == HttpStatusCode.OK);
+        await Until.TrueAsync("the user is known", async () =>
+            await StatusAsync(
+                http,
+                "PUT",
+                "/v1/access/small",
+                Admin,
+                $$"""{"tokenSha256":"{{digest}}","{{right}}":["zzz"]}"""
+            ) == HttpStatusCode.OK
+        );
     }
 
-    private static async Task<HttpStatusCode> StatusAsync(HttpClient http, string method, string path, string? token, string body = "")
+    private static async Task<HttpStatusCode> StatusAsync(
+        HttpClient http,
+        string method,
+        string path,
+        string? token,
+        string body = ""
+    )
     {
-        using var request = new HttpRequestMessage(new HttpMethod(method), path) { Content = method == "GET" ? null : new StringContent(body, Encoding.UTF8, "application/json") };
+        using var request = new HttpRequestMessage(new HttpMethod(method), path)
+        {
+            Content = method == "GET" ? null : new StringContent(body, Encoding.UTF8, "application/json"),
+        };
         request.Headers.Authorization = token is null ? null : new AuthenticationHeaderValue("Bearer", token);
         using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Token);
         return response.StatusCode;
     }
 
-    private static bool IsGrpc(RouteEndpoint endpoint) => endpoint.Metadata.Any(metadata => metadata.GetType().Name.Contains("Grpc", StringComparison.Ordinal)) || endpoint.DisplayName?.StartsWith("gRPC", StringComparison.Ordinal) == true;
+    private static bool IsGrpc(RouteEndpoint endpoint) =>
+        endpoint.Metadata.Any(metadata => metadata.GetType().Name.Contains("Grpc", StringComparison.Ordinal))
+        || endpoint.DisplayName?.StartsWith("gRPC", StringComparison.Ordinal) == true;
 
-    private static Metadata Headers(string? token) => token is null ? [] : new Metadata { { "authorization", $"Bearer {token}" } };
+    private static Metadata Headers(string? token) =>
+        token is null ? [] : new Metadata { { "authorization", $"Bearer {token}" } };
 
     /// <summary>Calls a method with an empty message, and gives how it ended.</summary>
-    private static async Task<StatusCode> CodeAsync(GrpcChannel channel, Google.Protobuf.Reflection.MethodDescriptor called, string? token)
+    private static async Task<StatusCode> CodeAsync(
+        GrpcChannel channel,
+        Google.Protobuf.Reflection.MethodDescriptor called,
+        string? token
+    )
     {
         var bytes = new Marshaller<byte[]>(message => message, message => message);
-        var type = called.IsClientStreaming ? MethodType.DuplexStreaming : called.IsServerStreaming ? MethodType.ServerStreaming : MethodType.Unary;
+        var type =
+            called.IsClientStreaming ? MethodType.DuplexStreaming
+            : called.IsServerStreaming ? MethodType.ServerStreaming
+            : MethodType.Unary;
         var method = new Method<byte[], byte[]>(type, called.Service.FullName, called.Name, bytes, bytes);
         var options = new CallOptions(Headers(token), cancellationToken: Token);
         try
@@ -120,7 +186,10 @@ public sealed class AccessTests
                     await channel.CreateCallInvoker().AsyncUnaryCall(method, null, options, []);
                     break;
                 case MethodType.ServerStreaming:
-                    await channel.CreateCallInvoker().AsyncServerStreamingCall(method, null, options, []).ResponseStream.MoveNext(Token);
+                    await channel
+                        .CreateCallInvoker()
+                        .AsyncServerStreamingCall(method, null, options, [])
+                        .ResponseStream.MoveNext(Token);
                     break;
                 default:
                     using (var call = channel.CreateCallInvoker().AsyncDuplexStreamingCall(method, null, options))

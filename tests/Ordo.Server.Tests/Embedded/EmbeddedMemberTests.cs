@@ -11,7 +11,9 @@ using Ordo.Storage;
 
 namespace Ordo.Server.Tests.Embedded;
 
-/// <summary>A member inside a program: with nothing set, with ports, as one of several, and when it cannot go on.</summary>
+/// <summary>
+/// A member inside a program: with nothing set, with ports, as one of several, and when it cannot go on.
+/// </summary>
 public sealed class EmbeddedMemberTests : IAsyncDisposable
 {
     private readonly HostedPrograms _programs = new();
@@ -29,7 +31,11 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         Assert.Equal((5, 6, false), (keyed.First, keyed.Last, keyed.Repeated));
         Assert.NotNull(keyed.KeyExpires);
         await program.StopAsync(Cancellation);
-        Assert.Contains("stopping", (await Assert.ThrowsAsync<OrdoNotDoneException>(async () => await orders.NextAsync(Cancellation))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "stopping",
+            (await Assert.ThrowsAsync<OrdoNotDoneException>(async () => await orders.NextAsync(Cancellation))).Message,
+            StringComparison.Ordinal
+        );
         program.Dispose();
 
         var again = HostedPrograms.ClientOf(await _programs.StartAsync()).Sequence("orders");
@@ -43,16 +49,33 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     {
         var client = HostedPrograms.ClientOf(await _programs.StartAsync());
         var tickets = client.Sequence("tickets", mustExist: true);
-        Assert.Equal(OrdoRefusal.UnknownSequence, (await Assert.ThrowsAsync<OrdoRefusedException>(async () => await tickets.NextAsync(Cancellation))).Refusal);
+        Assert.Equal(
+            OrdoRefusal.UnknownSequence,
+            (await Assert.ThrowsAsync<OrdoRefusedException>(async () => await tickets.NextAsync(Cancellation))).Refusal
+        );
         Assert.Null(await tickets.GetAsync(cancellationToken: Cancellation));
         var created = await tickets.CreateAsync(100, 10, TimeSpan.FromHours(1), Cancellation);
         Assert.Equal(new SequenceInfo("tickets", 100, 10, 90, TimeSpan.FromHours(1)), created);
         Assert.Equal(created, await tickets.CreateAsync(100, 10, TimeSpan.FromHours(1), Cancellation));
-        Assert.Equal(OrdoRefusal.Differs, (await Assert.ThrowsAsync<OrdoRefusedException>(() => tickets.CreateAsync(cancellationToken: Cancellation))).Refusal);
+        Assert.Equal(
+            OrdoRefusal.Differs,
+            (
+                await Assert.ThrowsAsync<OrdoRefusedException>(() =>
+                    tickets.CreateAsync(cancellationToken: Cancellation)
+                )
+            ).Refusal
+        );
 
         var ids = await tickets.NextAsync(3, "k", Cancellation);
         Assert.Equal([100L, 110, 120], ids);
-        Assert.Equal(OrdoRefusal.KeyReused, (await Assert.ThrowsAsync<OrdoRefusedException>(async () => await tickets.NextAsync(2, "k", Cancellation))).Refusal);
+        Assert.Equal(
+            OrdoRefusal.KeyReused,
+            (
+                await Assert.ThrowsAsync<OrdoRefusedException>(async () =>
+                    await tickets.NextAsync(2, "k", Cancellation)
+                )
+            ).Refusal
+        );
         Assert.Equal(ids with { Repeated = true }, await tickets.GetKeyAsync("k", cancellationToken: Cancellation));
         Assert.Null(await tickets.GetKeyAsync("other", cancellationToken: Cancellation));
         Assert.Equal(created with { Last = 120 }, await tickets.GetAsync(ReadLevel.Local, Cancellation));
@@ -60,14 +83,26 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         var changed = created with { Last = 120, KeyRetention = TimeSpan.FromDays(30) };
         Assert.Equal(changed, await tickets.SetKeyRetentionAsync(TimeSpan.FromDays(30), Cancellation));
         Assert.Equal(
-            OrdoRefusal.UnknownSequence, (await Assert.ThrowsAsync<OrdoRefusedException>(() => client.Sequence("none").SetKeyRetentionAsync(TimeSpan.FromDays(1), Cancellation))).Refusal);
+            OrdoRefusal.UnknownSequence,
+            (
+                await Assert.ThrowsAsync<OrdoRefusedException>(() =>
+                    client.Sequence("none").SetKeyRetentionAsync(TimeSpan.FromDays(1), Cancellation)
+                )
+            ).Refusal
+        );
 
         await client.Sequence("a").NextAsync(Cancellation);
         Assert.Equal(["a", "tickets"], await NamesAsync(client));
         Assert.True(await tickets.RemoveAsync(Cancellation));
         Assert.False(await tickets.RemoveAsync(Cancellation));
         Assert.Equal(
-            OrdoRefusal.Removed, (await Assert.ThrowsAsync<OrdoRefusedException>(async () => await client.Sequence("tickets").NextAsync(Cancellation))).Refusal);
+            OrdoRefusal.Removed,
+            (
+                await Assert.ThrowsAsync<OrdoRefusedException>(async () =>
+                    await client.Sequence("tickets").NextAsync(Cancellation)
+                )
+            ).Refusal
+        );
         Assert.Equal(["a"], await NamesAsync(client));
 
         var cluster = await client.DescribeClusterAsync(Cancellation);
@@ -80,7 +115,11 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     public async Task A_list_of_more_sequences_than_one_page_is_read_whole()
     {
         var client = HostedPrograms.ClientOf(await _programs.StartAsync());
-        await Task.WhenAll(Enumerable.Range(0, 2001).Select(i => client.Sequence($"s{i:d4}").CreateAsync(cancellationToken: Cancellation)));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 2001)
+                .Select(i => client.Sequence($"s{i:d4}").CreateAsync(cancellationToken: Cancellation))
+        );
         var names = await NamesAsync(client);
         Assert.Equal(Enumerable.Range(0, 2001).Select(i => $"s{i:d4}"), names);
     }
@@ -89,7 +128,9 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     public async Task It_runs_before_the_other_services_of_the_program_and_after_them()
     {
         var worker = new Worker();
-        var program = await _programs.StartAsync(services: services => services.AddHostedService(provider => worker.With(provider.GetRequiredService<IOrdoClient>())));
+        var program = await _programs.StartAsync(services: services =>
+            services.AddHostedService(provider => worker.With(provider.GetRequiredService<IOrdoClient>()))
+        );
         await program.StopAsync(Cancellation);
         Assert.Equal([1, 2], worker.Ids);
     }
@@ -104,9 +145,14 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         Assert.Equal(1, (int)(await api.PostAsync("/v1/sequences/orders/next")).Json["first"]!);
         var client = HostedPrograms.ClientOf(program);
         Assert.Equal(2, await client.Sequence("orders").NextAsync(Cancellation));
-        Assert.Equal($"127.0.0.1:{port}", Assert.Single((await client.DescribeClusterAsync(Cancellation)).Members).Address);
+        Assert.Equal(
+            $"127.0.0.1:{port}",
+            Assert.Single((await client.DescribeClusterAsync(Cancellation)).Members).Address
+        );
         await program.StopAsync(Cancellation);
-        Assert.DoesNotContain(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners(), listener => listener.Port == port);
+        Assert.DoesNotContain(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners(), listener =>
+            listener.Port == port
+        );
     }
 
     [Fact]
@@ -121,7 +167,10 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
 
         for (var id = 1; id <= 3; id++)
         {
-            Assert.Equal(id, await HostedPrograms.ClientOf(programs[id - 1]).Sequence("orders").NextAsync(Cancellation));
+            Assert.Equal(
+                id,
+                await HostedPrograms.ClientOf(programs[id - 1]).Sequence("orders").NextAsync(Cancellation)
+            );
         }
 
         var leader = (await HostedPrograms.ClientOf(programs[0]).DescribeClusterAsync(Cancellation)).Leader!.Value;
@@ -143,7 +192,10 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
 
         await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = [$"127.0.0.1:{port}"] });
         Assert.Equal(1, await client.Sequence("orders").NextAsync(Cancellation));
-        Assert.Equal(["", "", $"127.0.0.1:{port}"], (await client.DescribeClusterAsync(Cancellation)).Members.Select(member => member.Address));
+        Assert.Equal(
+            ["", "", $"127.0.0.1:{port}"],
+            (await client.DescribeClusterAsync(Cancellation)).Members.Select(member => member.Address)
+        );
     }
 
     [Fact]
@@ -153,9 +205,18 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         await _programs.StartAsync(configure: options => options.ApiPort = port);
         var taken = _programs.Build(configure: options => options.ApiPort = port, program: 2);
         var failure = await Assert.ThrowsAsync<ServerStartException>(() => taken.StartAsync(Cancellation));
-        Assert.Equal($"Port {port} of 127.0.0.1 is taken. Stop what listens there, or give member 1 another apiPort in its configuration.", failure.Message);
+        Assert.Equal(
+            $"Port {port} of 127.0.0.1 is taken. Stop what listens there, or give member 1 another apiPort in its configuration.",
+            failure.Message
+        );
         taken.Dispose();
-        Assert.Equal(1, await HostedPrograms.ClientOf(await _programs.StartAsync(program: 2)).Sequence("orders").NextAsync(Cancellation));
+        Assert.Equal(
+            1,
+            await HostedPrograms
+                .ClientOf(await _programs.StartAsync(program: 2))
+                .Sequence("orders")
+                .NextAsync(Cancellation)
+        );
     }
 
     [Fact]
@@ -164,7 +225,8 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         // Alone it leads at once: the time-outs only bound how long a barrier may take on a busy machine.
         var alone = await _programs.StartAsync(
             new() { ["Ordo:election:timeoutMinMs"] = "5000", ["Ordo:election:timeoutMaxMs"] = "10000" },
-            services: services => services.AddHealthChecks().AddOrdoMember());
+            services: services => services.AddHealthChecks().AddOrdoMember()
+        );
         var health = alone.Services.GetRequiredService<HealthCheckService>();
         Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync(Cancellation)).Status);
         await alone.StopAsync(Cancellation);
@@ -173,10 +235,15 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         var one = await _programs.StartAsync(
             new(Cluster(3)) { ["Ordo:member"] = "1" },
             program: 2,
-            services: services => services.AddHealthChecks().AddOrdoMember(failureStatus: HealthStatus.Degraded));
+            services: services => services.AddHealthChecks().AddOrdoMember(failureStatus: HealthStatus.Degraded)
+        );
         var report = await one.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Cancellation);
         Assert.Equal(HealthStatus.Degraded, report.Status);
-        Assert.StartsWith("The cluster is being formed", report.Entries["ordo-member"].Description, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "The cluster is being formed",
+            report.Entries["ordo-member"].Description,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -185,17 +252,22 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         var (disk, log) = (new MemoryDisk(), new Lines());
         var program = await _programs.StartAsync(services: services =>
         {
-            services.AddSingleton<OpenMember>((options, loggers) => MemberHost.Open(MemberOpening.ToHostOptions(options), loggers, disk));
+            services.AddSingleton<OpenMember>(
+                (options, loggers) => MemberHost.Open(MemberOpening.ToHostOptions(options), loggers, disk)
+            );
             services.AddLogging(logging => logging.AddProvider(log));
         });
         var stopping = new TaskCompletionSource();
-        program.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.Register(stopping.SetResult);
+        program
+            .Services.GetRequiredService<IHostApplicationLifetime>()
+            .ApplicationStopping.Register(stopping.SetResult);
         var orders = HostedPrograms.ClientOf(program).Sequence("orders");
         Assert.Equal(1, await orders.NextAsync(Cancellation));
         var exitCode = Environment.ExitCode;
         disk.FailFlush();
 
-        // Whether its own flush failed, or one of the member's before it, is a race: its outcome is unknown then, or nothing was done.
+        // Whether its own flush failed, or one of the member's before it, is a race: its outcome is unknown then, or
+        // nothing was done.
         var failure = await Assert.ThrowsAnyAsync<OrdoException>(async () => await orders.NextAsync(Cancellation));
         Assert.True(failure is OrdoUnknownException or OrdoNotDoneException, $"{failure}");
         await stopping.Task.WaitAsync(Cancellation);
@@ -211,19 +283,32 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     {
         var directory = Path.Combine(_programs.ContentRoot(), "ordo-data", "member-1");
         Assert.Equal(
-            [$"{directory} was empty: counting begins anew there, each sequence at its start. If that is not meant, stop, and give Ordo:data the directory that was used before."],
-            await WarningsAsync());
+            [
+                $"{directory} was empty: counting begins anew there, each sequence at its start. If that is not meant, stop, and give Ordo:data the directory that was used before.",
+            ],
+            await WarningsAsync()
+        );
         Assert.Empty(await WarningsAsync());
     }
 
     [Fact]
     public async Task What_it_says_names_the_settings_of_a_program()
     {
-        Assert.EndsWith("To form a new cluster instead, start every member once with Ordo:bootstrap. If it had a directory, give it that one.",
-            Assert.Single(await WarningsAsync(options => options.Bootstrap = false)), StringComparison.Ordinal);
-        var other = await Assert.ThrowsAsync<ServerStartException>(() => _programs.StartAsync(
-            configure: options => (options.Member, options.DataDirectory) = (2, "ordo-data/member-1")));
-        Assert.EndsWith("is the directory of member 1, not of member 2. Start it with Ordo:member 1, or give another Ordo:data.", other.Message, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "To form a new cluster instead, start every member once with Ordo:bootstrap. If it had a directory, give it that one.",
+            Assert.Single(await WarningsAsync(options => options.Bootstrap = false)),
+            StringComparison.Ordinal
+        );
+        var other = await Assert.ThrowsAsync<ServerStartException>(() =>
+            _programs.StartAsync(configure: options =>
+                (options.Member, options.DataDirectory) = (2, "ordo-data/member-1")
+            )
+        );
+        Assert.EndsWith(
+            "is the directory of member 1, not of member 2. Start it with Ordo:member 1, or give another Ordo:data.",
+            other.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -233,13 +318,21 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         var locked = await Assert.ThrowsAsync<ServerStartException>(() => _programs.StartAsync());
         Assert.DoesNotContain('\n', locked.Message);
 
-        var other = await Assert.ThrowsAsync<ServerStartException>(() => _programs.StartAsync(
-            configure: options => (options.Member, options.DataDirectory) = (2, "ordo-data/other"), services: services => services.AddSingleton<OpenMember>(Damaged)));
+        var other = await Assert.ThrowsAsync<ServerStartException>(() =>
+            _programs.StartAsync(
+                configure: options => (options.Member, options.DataDirectory) = (2, "ordo-data/other"),
+                services: services => services.AddSingleton<OpenMember>(Damaged)
+            )
+        );
         Assert.Equal("Damaged.", other.Message);
 
         static MemberHost Damaged(OrdoMemberOptions options, ILoggerFactory loggers)
         {
-            Assert.EndsWith(Path.Combine("program-1", "ordo-data", "other"), options.DataDirectory, StringComparison.Ordinal);
+            Assert.EndsWith(
+                Path.Combine("program-1", "ordo-data", "other"),
+                options.DataDirectory,
+                StringComparison.Ordinal
+            );
             throw new ServerStartException("Damaged.", new IOException());
         }
     }
@@ -248,7 +341,9 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     public async Task Calls_before_the_start_wait_for_it_and_calls_without_one_say_so()
     {
         var never = _programs.Build(program: 2);
-        await Assert.ThrowsAsync<OrdoNotDoneException>(() => HostedPrograms.ClientOf(never).DescribeClusterAsync(Cancellation));
+        await Assert.ThrowsAsync<OrdoNotDoneException>(() =>
+            HostedPrograms.ClientOf(never).DescribeClusterAsync(Cancellation)
+        );
 
         var program = _programs.Build();
         var first = HostedPrograms.ClientOf(program).Sequence("orders").NextAsync(Cancellation);
@@ -262,7 +357,9 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     private async Task<List<string>> WarningsAsync(Action<OrdoMemberOptions>? configure = null)
     {
         var log = new Lines();
-        using var program = await _programs.StartAsync(configure: configure, services: services => services.AddLogging(logging => logging.AddProvider(log)));
+        using var program = await _programs.StartAsync(configure: configure, services: services =>
+            services.AddLogging(logging => logging.AddProvider(log))
+        );
         await program.StopAsync(Cancellation);
         return [.. log.Told().Where(line => line.Level >= LogLevel.Warning).Select(line => line.Text)];
     }
@@ -280,7 +377,12 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
 
     private static Dictionary<string, string?> Cluster(int members)
     {
-        var list = new Dictionary<string, string?> { ["Ordo:election:timeoutMinMs"] = "100", ["Ordo:election:timeoutMaxMs"] = "200", ["Ordo:election:heartbeatMs"] = "10" };
+        var list = new Dictionary<string, string?>
+        {
+            ["Ordo:election:timeoutMinMs"] = "100",
+            ["Ordo:election:timeoutMaxMs"] = "200",
+            ["Ordo:election:heartbeatMs"] = "10",
+        };
         for (var place = 0; place < members; place++)
         {
             list[$"Ordo:cluster:members:{place}:id"] = $"{place + 1}";
@@ -304,9 +406,11 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
             return this;
         }
 
-        public async Task StartAsync(CancellationToken cancellationToken) => Ids.Add(await _sequence!.NextAsync(cancellationToken));
+        public async Task StartAsync(CancellationToken cancellationToken) =>
+            Ids.Add(await _sequence!.NextAsync(cancellationToken));
 
-        public async Task StopAsync(CancellationToken cancellationToken) => Ids.Add(await _sequence!.NextAsync(cancellationToken));
+        public async Task StopAsync(CancellationToken cancellationToken) =>
+            Ids.Add(await _sequence!.NextAsync(cancellationToken));
     }
 
     private sealed class Lines : ILoggerProvider, ILogger
@@ -328,7 +432,13 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        )
         {
             lock (_told)
             {
@@ -336,8 +446,6 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
             }
         }
 
-        public void Dispose()
-        {
-        }
+        public void Dispose() { }
     }
 }

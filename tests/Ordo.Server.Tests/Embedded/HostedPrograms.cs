@@ -17,9 +17,15 @@ internal sealed class HostedPrograms : IAsyncDisposable
 
     /// <summary>A program that is not started.</summary>
     public IHost Build(
-        Dictionary<string, string?>? configuration = null, Action<OrdoMemberOptions>? configure = null, int program = 1, Action<IServiceCollection>? services = null)
+        Dictionary<string, string?>? configuration = null,
+        Action<OrdoMemberOptions>? configure = null,
+        int program = 1,
+        Action<IServiceCollection>? services = null
+    )
     {
-        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { ContentRootPath = ContentRoot(program) });
+        var builder = Host.CreateEmptyApplicationBuilder(
+            new HostApplicationBuilderSettings { ContentRootPath = ContentRoot(program) }
+        );
         builder.Configuration.AddInMemoryCollection(configuration ?? []);
         builder.AddOrdoMember(configure);
         services?.Invoke(builder.Services);
@@ -30,7 +36,11 @@ internal sealed class HostedPrograms : IAsyncDisposable
 
     /// <summary>A program that runs.</summary>
     public async Task<IHost> StartAsync(
-        Dictionary<string, string?>? configuration = null, Action<OrdoMemberOptions>? configure = null, int program = 1, Action<IServiceCollection>? services = null)
+        Dictionary<string, string?>? configuration = null,
+        Action<OrdoMemberOptions>? configure = null,
+        int program = 1,
+        Action<IServiceCollection>? services = null
+    )
     {
         var host = Build(configuration, configure, program, services);
         await host.StartAsync(TestContext.Current.CancellationToken);

@@ -41,8 +41,22 @@ public sealed class MemberClientTests : IAsyncDisposable
         _timeout = TimeSpan.FromTicks(1);
         _member.NotDone("No leader.");
         Assert.Equal("No leader.", (await Assert.ThrowsAsync<OrdoNotDoneException>(Next)).Message);
-        Assert.Equal("linearizable", (await Assert.ThrowsAsync<OrdoNotDoneException>(() => Orders().GetAsync(cancellationToken: _cancellation.Token))).Message);
-        Assert.Equal("local", (await Assert.ThrowsAsync<OrdoNotDoneException>(() => Orders().GetAsync(ReadLevel.Local, _cancellation.Token))).Message);
+        Assert.Equal(
+            "linearizable",
+            (
+                await Assert.ThrowsAsync<OrdoNotDoneException>(() =>
+                    Orders().GetAsync(cancellationToken: _cancellation.Token)
+                )
+            ).Message
+        );
+        Assert.Equal(
+            "local",
+            (
+                await Assert.ThrowsAsync<OrdoNotDoneException>(() =>
+                    Orders().GetAsync(ReadLevel.Local, _cancellation.Token)
+                )
+            ).Message
+        );
     }
 
     [Fact]
@@ -83,7 +97,17 @@ public sealed class MemberClientTests : IAsyncDisposable
     [Fact]
     public async Task Ids_that_an_attempt_before_may_have_got_are_no_repeated_ones()
     {
-        var repeated = new CommandOutcome(new CommandResult { Status = CommandStatus.Ok, First = 5, Last = 5, Step = 1, KeyRepeated = true }, null);
+        var repeated = new CommandOutcome(
+            new CommandResult
+            {
+                Status = CommandStatus.Ok,
+                First = 5,
+                Last = 5,
+                Step = 1,
+                KeyRepeated = true,
+            },
+            null
+        );
         _member.Unknown("Not seen.");
         _member.Later().SetResult(repeated);
         var ids = Orders().NextAsync(1, "invoice", _cancellation.Token);
@@ -141,10 +165,24 @@ public sealed class MemberClientTests : IAsyncDisposable
         var (given, lost) = (_member.Later(), _member.Later());
         var (first, second) = (Next(), Next());
         await _cancellation.CancelAsync();
-        var (kept, gone) = (await Assert.ThrowsAsync<OrdoCanceledException>(() => first), await Assert.ThrowsAsync<OrdoCanceledException>(() => second));
+        var (kept, gone) = (
+            await Assert.ThrowsAsync<OrdoCanceledException>(() => first),
+            await Assert.ThrowsAsync<OrdoCanceledException>(() => second)
+        );
         Assert.Equal(_cancellation.Token, kept.CancellationToken);
         Assert.False(kept.Outcome.IsCompleted);
-        given.SetResult(new CommandOutcome(new CommandResult { Status = CommandStatus.Ok, First = 5, Last = 5, Step = 1 }, null));
+        given.SetResult(
+            new CommandOutcome(
+                new CommandResult
+                {
+                    Status = CommandStatus.Ok,
+                    First = 5,
+                    Last = 5,
+                    Step = 1,
+                },
+                null
+            )
+        );
         Assert.Equal(new IdRange(5, 5), await kept.Outcome);
         lost.SetResult(new CommandOutcome(default, new Node.Failure(Node.FailureKind.NotDone, "Stopping.")));
         await Assert.ThrowsAsync<OrdoNotDoneException>(() => gone.Outcome);
@@ -171,7 +209,14 @@ public sealed class MemberClientTests : IAsyncDisposable
     public async Task A_sequence_that_differs_is_refused_and_one_that_is_not_there_is_no_error_to_remove()
     {
         _member.Refused(CommandStatus.Differs);
-        Assert.Equal(OrdoRefusal.Differs, (await Assert.ThrowsAsync<OrdoRefusedException>(() => Orders().CreateAsync(cancellationToken: _cancellation.Token))).Refusal);
+        Assert.Equal(
+            OrdoRefusal.Differs,
+            (
+                await Assert.ThrowsAsync<OrdoRefusedException>(() =>
+                    Orders().CreateAsync(cancellationToken: _cancellation.Token)
+                )
+            ).Refusal
+        );
         _member.Refused(CommandStatus.NotFound);
         Assert.False(await Orders().RemoveAsync(_cancellation.Token));
     }
@@ -184,13 +229,27 @@ public sealed class MemberClientTests : IAsyncDisposable
         var orders = client.Sequence("orders");
         var cancellation = TestContext.Current.CancellationToken;
         await Assert.ThrowsAsync<ArgumentException>("key", async () => await orders.NextAsync("", cancellation));
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("count", async () => await orders.NextAsync(0, cancellation));
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("count", async () => await orders.NextAsync(100_001, cancellation));
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("start", () => orders.CreateAsync(start: -1, cancellationToken: cancellation));
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("step", () => orders.CreateAsync(step: 0, cancellationToken: cancellation));
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("keyRetention", () => orders.CreateAsync(keyRetention: TimeSpan.Zero, cancellationToken: cancellation));
-        await Assert.ThrowsAsync<ArgumentException>("key", () => orders.GetKeyAsync("two words", cancellationToken: cancellation));
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("level", () => orders.GetAsync((ReadLevel)7, cancellation));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("count", async () =>
+            await orders.NextAsync(0, cancellation)
+        );
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("count", async () =>
+            await orders.NextAsync(100_001, cancellation)
+        );
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("start", () =>
+            orders.CreateAsync(start: -1, cancellationToken: cancellation)
+        );
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("step", () =>
+            orders.CreateAsync(step: 0, cancellationToken: cancellation)
+        );
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("keyRetention", () =>
+            orders.CreateAsync(keyRetention: TimeSpan.Zero, cancellationToken: cancellation)
+        );
+        await Assert.ThrowsAsync<ArgumentException>("key", () =>
+            orders.GetKeyAsync("two words", cancellationToken: cancellation)
+        );
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("level", () =>
+            orders.GetAsync((ReadLevel)7, cancellation)
+        );
         Assert.Empty(_member.Asked);
     }
 
@@ -224,7 +283,9 @@ public sealed class MemberClientTests : IAsyncDisposable
         var orders = client.Sequence("orders");
         client.Dispose();
         Assert.Throws<ObjectDisposedException>(() => client.Sequence("orders"));
-        await Assert.ThrowsAsync<ObjectDisposedException>(async () => await orders.NextAsync(TestContext.Current.CancellationToken));
+        await Assert.ThrowsAsync<ObjectDisposedException>(async () =>
+            await orders.NextAsync(TestContext.Current.CancellationToken)
+        );
         Assert.Empty(_member.Asked);
     }
 
@@ -232,7 +293,9 @@ public sealed class MemberClientTests : IAsyncDisposable
     public async Task Before_the_member_is_there_the_cluster_is_not_told()
     {
         using var client = Client();
-        await Assert.ThrowsAsync<OrdoNotDoneException>(() => client.DescribeClusterAsync(TestContext.Current.CancellationToken));
+        await Assert.ThrowsAsync<OrdoNotDoneException>(() =>
+            client.DescribeClusterAsync(TestContext.Current.CancellationToken)
+        );
     }
 
     public ValueTask DisposeAsync()

@@ -5,7 +5,9 @@ using Ordo.State;
 
 namespace Ordo.Server.Tests.Embedded;
 
-/// <summary>A member that answers what a test gives it, one answer for each call, in order; then it does not answer any more.</summary>
+/// <summary>
+/// A member that answers what a test gives it, one answer for each call, in order; then it does not answer any more.
+/// </summary>
 internal sealed class ScriptedMember : IMember
 {
     private readonly Queue<Task<CommandOutcome>> _answers = [];
@@ -17,7 +19,19 @@ internal sealed class ScriptedMember : IMember
     /// <summary>What it was asked.</summary>
     public List<Command> Asked { get; } = [];
 
-    public void Done(long id) => Answer(new CommandOutcome(new CommandResult { Status = CommandStatus.Ok, First = id, Last = id, Step = 1 }, null));
+    public void Done(long id) =>
+        Answer(
+            new CommandOutcome(
+                new CommandResult
+                {
+                    Status = CommandStatus.Ok,
+                    First = id,
+                    Last = id,
+                    Step = 1,
+                },
+                null
+            )
+        );
 
     public void Refused(CommandStatus status) => Answer(new CommandOutcome(CommandResult.Of(status), null));
 
@@ -42,9 +56,17 @@ internal sealed class ScriptedMember : IMember
     public bool HasEnded => false;
 
     public Task<ReadOutcome<T>> ReadAsync<T>(Func<OrdoState, T> read, bool local, TimeSpan deadline) =>
-        Task.FromResult(new ReadOutcome<T>(default, new Failure(FailureKind.NotDone, local ? "local" : "linearizable")));
+        Task.FromResult(
+            new ReadOutcome<T>(default, new Failure(FailureKind.NotDone, local ? "local" : "linearizable"))
+        );
 
-    public Task<ReadOutcome<T>> ReadWhenAsync<T>(string name, Func<OrdoState, T?> read, bool local, TimeSpan deadline, CancellationToken cancellation)
+    public Task<ReadOutcome<T>> ReadWhenAsync<T>(
+        string name,
+        Func<OrdoState, T?> read,
+        bool local,
+        TimeSpan deadline,
+        CancellationToken cancellation
+    )
         where T : class => ReadAsync(read, local, deadline)!;
 
     public Task<ClusterView?> DescribeAsync() => Task.FromResult<ClusterView?>(null);

@@ -45,13 +45,17 @@ public sealed class WatchedProgramTests : IAsyncDisposable
             },
         };
         var heard = 0;
-        listener.SetMeasurementEventCallback<double>((_, _, _, _) =>
-        {
-            heard++;
-            throw new InvalidOperationException("A mistake of the program.");
-        });
+        listener.SetMeasurementEventCallback<double>(
+            (_, _, _, _) =>
+            {
+                heard++;
+                throw new InvalidOperationException("A mistake of the program.");
+            }
+        );
         listener.Start();
-        var orders = HostedPrograms.ClientOf(await _programs.StartAsync(configure: options => options.Member = Member)).Sequence("orders");
+        var orders = HostedPrograms
+            .ClientOf(await _programs.StartAsync(configure: options => options.Member = Member))
+            .Sequence("orders");
         Assert.Equal((1, 2), (await orders.NextAsync(Cancellation), await orders.NextAsync(Cancellation)));
         Assert.True(heard > 1);
     }
@@ -67,9 +71,15 @@ public sealed class WatchedProgramTests : IAsyncDisposable
             {
                 foreach (var point in metric.GetMetricPoints())
                 {
-                    if (metric.MeterTags?.Contains(new("member", Member)) == true && metric.MetricType is MetricType.LongSum or MetricType.LongGauge)
+                    if (
+                        metric.MeterTags?.Contains(new("member", Member)) == true
+                        && metric.MetricType is MetricType.LongSum or MetricType.LongGauge
+                    )
                     {
-                        Of[metric.Name] = metric.MetricType == MetricType.LongSum ? point.GetSumLong() : point.GetGaugeLastValueLong();
+                        Of[metric.Name] =
+                            metric.MetricType == MetricType.LongSum
+                                ? point.GetSumLong()
+                                : point.GetGaugeLastValueLong();
                     }
                 }
             }

@@ -11,7 +11,9 @@ namespace Ordo.Server.Tests.Grpc;
 /// <summary>How a call ended, with its word, and the messages that came.</summary>
 internal sealed record Ended(int Code, string Detail, string Reason, IReadOnlyList<byte[]> Messages);
 
-/// <summary>Calls methods of a member as bytes: what the face understands is the wire, whatever our own client sends.</summary>
+/// <summary>
+/// Calls methods of a member as bytes: what the face understands is the wire, whatever our own client sends.
+/// </summary>
 internal sealed class Caller(OneMember member)
 {
     private const int HeaderBytes = 5;
@@ -41,7 +43,11 @@ internal sealed class Caller(OneMember member)
             message.WriteTo(body);
         }
 
-        using var request = new HttpRequestMessage(HttpMethod.Post, path) { Version = HttpVersion.Version20, Content = new ByteArrayContent(body.ToArray()) };
+        using var request = new HttpRequestMessage(HttpMethod.Post, path)
+        {
+            Version = HttpVersion.Version20,
+            Content = new ByteArrayContent(body.ToArray()),
+        };
         request.Content.Headers.ContentType = new("application/grpc");
         request.Headers.TE.Add(new("trailers"));
         using var response = await _http.SendAsync(request);
@@ -50,7 +56,12 @@ internal sealed class Caller(OneMember member)
         var trailers = response.TrailingHeaders.Contains("grpc-status") ? response.TrailingHeaders : response.Headers;
         var detail = trailers.TryGetValues("grpc-message", out var text) ? Uri.UnescapeDataString(text.Single()) : "";
         var reason = trailers.TryGetValues("ordo-reason", out var word) ? word.Single() : "";
-        return new Ended(int.Parse(trailers.GetValues("grpc-status").Single(), System.Globalization.CultureInfo.InvariantCulture), detail, reason, Split(received));
+        return new Ended(
+            int.Parse(trailers.GetValues("grpc-status").Single(), System.Globalization.CultureInfo.InvariantCulture),
+            detail,
+            reason,
+            Split(received)
+        );
     }
 
     private static List<byte[]> Split(ReadOnlySpan<byte> received)

@@ -5,7 +5,10 @@ using Cluster = Ordo.Server.Tests.Hosting.Cluster;
 
 namespace Ordo.Server.Tests.Grpc;
 
-/// <summary>The two kinds of failure as clients of gRPC see them (PROMISES 15), on real ports and with real members; and clients that do not play along.</summary>
+/// <summary>
+/// The two kinds of failure as clients of gRPC see them (PROMISES 15), on real ports and with real members; and clients
+/// that do not play along.
+/// </summary>
 public sealed class FailedCallTests
 {
     private static readonly TimeSpan ShortDeadline = TimeSpan.FromMilliseconds(100);
@@ -17,22 +20,45 @@ public sealed class FailedCallTests
         await using var cluster = new Cluster(3) { With = options => options with { Deadline = ShortDeadline } };
         await cluster.StartAsync(1);
         using var channel = ChannelTo(cluster, 1);
-        var refused = await FailureAsync(Sequences(channel).NextAsync(new NextRequest { Name = "a" }, cancellationToken: Token).ResponseAsync);
+        var refused = await FailureAsync(
+            Sequences(channel).NextAsync(new NextRequest { Name = "a" }, cancellationToken: Token).ResponseAsync
+        );
         Assert.Equal((StatusCode.Unavailable, "not-done"), WordOf(refused));
         Assert.Contains("No leader", refused.Status.Detail, StringComparison.Ordinal);
-        Assert.Equal((StatusCode.Unavailable, "not-done"), WordOf(await FailureAsync(Sequences(channel).GetAsync(new GetRequest { Name = "a" }, cancellationToken: Token).ResponseAsync)));
+        Assert.Equal(
+            (StatusCode.Unavailable, "not-done"),
+            WordOf(
+                await FailureAsync(
+                    Sequences(channel).GetAsync(new GetRequest { Name = "a" }, cancellationToken: Token).ResponseAsync
+                )
+            )
+        );
         var local = new GetRequest { Name = "a", Level = ReadLevel.Local };
-        Assert.Equal((StatusCode.NotFound, "unknown-sequence"), WordOf(await FailureAsync(Sequences(channel).GetAsync(local, cancellationToken: Token).ResponseAsync)));
-        Assert.Equal((StatusCode.Unavailable, "not-done"), WordOf(await OneByStreamAsync(channel, new NextItem { Number = 1, Name = "a" })));
+        Assert.Equal(
+            (StatusCode.NotFound, "unknown-sequence"),
+            WordOf(await FailureAsync(Sequences(channel).GetAsync(local, cancellationToken: Token).ResponseAsync))
+        );
+        Assert.Equal(
+            (StatusCode.Unavailable, "not-done"),
+            WordOf(await OneByStreamAsync(channel, new NextItem { Number = 1, Name = "a" }))
+        );
     }
 
     [Fact]
     public async Task More_calls_than_may_wait_are_refused_as_busy()
     {
-        await using var cluster = new Cluster(2) { With = options => options with { MaxPending = 5, Deadline = TimeSpan.FromMinutes(1) } };
+        await using var cluster = new Cluster(2)
+        {
+            With = options => options with { MaxPending = 5, Deadline = TimeSpan.FromMinutes(1) },
+        };
         await cluster.StartAsync(1);
         using var channel = ChannelTo(cluster, 1);
-        var asked = Enumerable.Range(0, 6).Select(_ => Sequences(channel).NextAsync(new NextRequest { Name = "a" }, cancellationToken: Token).ResponseAsync).ToList();
+        var asked = Enumerable
+            .Range(0, 6)
+            .Select(_ =>
+                Sequences(channel).NextAsync(new NextRequest { Name = "a" }, cancellationToken: Token).ResponseAsync
+            )
+            .ToList();
         var first = await Task.WhenAny(asked);
         var refused = await FailureAsync(first);
         Assert.Equal((StatusCode.Unavailable, "not-done"), WordOf(refused));
@@ -48,15 +74,45 @@ public sealed class FailedCallTests
         await using var cluster = LoneLeaders(ShortDeadline);
         var (leader, other) = await LeaderAloneAsync(cluster);
         using var channel = ChannelTo(cluster, leader);
-        var unknown = await FailureAsync(Sequences(channel).NextAsync(new NextRequest { Name = "a", Key = "k" }, cancellationToken: Token).ResponseAsync);
+        var unknown = await FailureAsync(
+            Sequences(channel)
+                .NextAsync(new NextRequest { Name = "a", Key = "k" }, cancellationToken: Token)
+                .ResponseAsync
+        );
         Assert.Equal((StatusCode.DeadlineExceeded, "unknown"), WordOf(unknown));
         Assert.Contains("same key", unknown.Status.Detail, StringComparison.Ordinal);
-        Assert.Equal((StatusCode.DeadlineExceeded, "unknown"), WordOf(await OneByStreamAsync(channel, new NextItem { Number = 1, Name = "b", Key = "k" })));
+        Assert.Equal(
+            (StatusCode.DeadlineExceeded, "unknown"),
+            WordOf(
+                await OneByStreamAsync(
+                    channel,
+                    new NextItem
+                    {
+                        Number = 1,
+                        Name = "b",
+                        Key = "k",
+                    }
+                )
+            )
+        );
 
         await cluster.StartAsync(other);
-        var retried = await UntilDoneAsync(() => Sequences(channel).NextAsync(new NextRequest { Name = "a", Key = "k" }, cancellationToken: Token).ResponseAsync);
+        var retried = await UntilDoneAsync(() =>
+            Sequences(channel)
+                .NextAsync(new NextRequest { Name = "a", Key = "k" }, cancellationToken: Token)
+                .ResponseAsync
+        );
         Assert.Equal((1, 1), (retried.First, retried.Last));
-        Assert.Equal(1, (await UntilDoneAsync(() => Sequences(channel).NextAsync(new NextRequest { Name = "b", Key = "k" }, cancellationToken: Token).ResponseAsync)).First);
+        Assert.Equal(
+            1,
+            (
+                await UntilDoneAsync(() =>
+                    Sequences(channel)
+                        .NextAsync(new NextRequest { Name = "b", Key = "k" }, cancellationToken: Token)
+                        .ResponseAsync
+                )
+            ).First
+        );
     }
 
     [Fact]
@@ -74,10 +130,20 @@ public sealed class FailedCallTests
         var writing = WriteAsync();
         for (var i = 0; i < 300; i++)
         {
-            await UntilDoneAsync(() => Sequences(channel).NextAsync(new NextRequest { Name = "meanwhile" }, cancellationToken: Token).ResponseAsync);
+            await UntilDoneAsync(() =>
+                Sequences(channel)
+                    .NextAsync(new NextRequest { Name = "meanwhile" }, cancellationToken: Token)
+                    .ResponseAsync
+            );
         }
 
-        Assert.InRange((await Sequences(channel).GetAsync(new GetRequest { Name = "a" }, cancellationToken: Token).ResponseAsync).Last, 1, Most);
+        Assert.InRange(
+            (
+                await Sequences(channel).GetAsync(new GetRequest { Name = "a" }, cancellationToken: Token).ResponseAsync
+            ).Last,
+            1,
+            Most
+        );
         Assert.False(writing.IsCompleted);
         var answered = new HashSet<ulong>();
         await foreach (var frame in call.ResponseStream.ReadAllAsync(Token))
@@ -94,7 +160,17 @@ public sealed class FailedCallTests
             {
                 var from = (ulong)(frame * PerFrame) + 1;
                 await call.RequestStream.WriteAsync(
-                    new NextFrame { Items = { Enumerable.Range(0, PerFrame).Select(item => new NextItem { Number = from + (ulong)item, Name = "a" }) } }, Token);
+                    new NextFrame
+                    {
+                        Items =
+                        {
+                            Enumerable
+                                .Range(0, PerFrame)
+                                .Select(item => new NextItem { Number = from + (ulong)item, Name = "a" }),
+                        },
+                    },
+                    Token
+                );
             }
 
             await call.RequestStream.CompleteAsync();
@@ -112,28 +188,60 @@ public sealed class FailedCallTests
         using (var call = Sequences(channel).NextStream(cancellationToken: Token))
         {
             // The one that is one too many is answered: then the others wait.
-            await call.RequestStream.WriteAsync(new NextFrame { Items = { Enumerable.Range(1, Pending + 1).Select(item => new NextItem { Number = (ulong)item, Name = "a" }) } }, Token);
-            Assert.True(await call.ResponseStream.MoveNext(Token) && call.ResponseStream.Current.Items.Any(item => item.Reason == "not-done"));
+            await call.RequestStream.WriteAsync(
+                new NextFrame
+                {
+                    Items =
+                    {
+                        Enumerable
+                            .Range(1, Pending + 1)
+                            .Select(item => new NextItem { Number = (ulong)item, Name = "a" }),
+                    },
+                },
+                Token
+            );
+            Assert.True(
+                await call.ResponseStream.MoveNext(Token)
+                    && call.ResponseStream.Current.Items.Any(item => item.Reason == "not-done")
+            );
         }
 
         await cluster.StartAsync(other);
-        var answers = await Task.WhenAll(Enumerable.Range(0, Pending).Select(_ =>
-            UntilDoneAsync(() => Sequences(channel).NextAsync(new NextRequest { Name = "a" }, cancellationToken: Token).ResponseAsync)));
+        var answers = await Task.WhenAll(
+            Enumerable
+                .Range(0, Pending)
+                .Select(_ =>
+                    UntilDoneAsync(() =>
+                        Sequences(channel)
+                            .NextAsync(new NextRequest { Name = "a" }, cancellationToken: Token)
+                            .ResponseAsync
+                    )
+                )
+        );
         Assert.Equal(Pending, answers.DistinctBy(answer => answer.First).Count());
     }
 
-    private static GrpcChannel ChannelTo(Cluster cluster, int id) => GrpcChannel.ForAddress($"http://{cluster.Members[id - 1].Address}:{cluster.Members[id - 1].ApiPort}");
+    private static GrpcChannel ChannelTo(Cluster cluster, int id) =>
+        GrpcChannel.ForAddress($"http://{cluster.Members[id - 1].Address}:{cluster.Members[id - 1].ApiPort}");
 
     private static Sequences.SequencesClient Sequences(GrpcChannel channel) => new(channel);
 
     /// <summary>
-    /// Two members, of which a leader stays leader for long once it is alone: it resigns after an election time-out without a majority, and that is far above what a test does
-    /// until then on a busy machine. Its price is the wait for the first election.
+    /// Two members, of which a leader stays leader for long once it is alone: it resigns after an election time-out
+    /// without a majority, and that is far above what a test does until then on a busy machine. Its price is the wait
+    /// for the first election.
     /// </summary>
-    private static Cluster LoneLeaders(TimeSpan deadline) => new(2)
-    {
-        With = options => options with { Deadline = deadline, ElectionTimeoutMin = 50 * ShortDeadline, ElectionTimeoutMax = 60 * ShortDeadline },
-    };
+    private static Cluster LoneLeaders(TimeSpan deadline) =>
+        new(2)
+        {
+            With = options =>
+                options with
+                {
+                    Deadline = deadline,
+                    ElectionTimeoutMin = 50 * ShortDeadline,
+                    ElectionTimeoutMax = 60 * ShortDeadline,
+                },
+        };
 
     private static Func<T, T> Also<T>(Func<T, T> first, Func<T, T> then) => value => then(first(value));
 
@@ -141,15 +249,19 @@ public sealed class FailedCallTests
     {
         await Task.WhenAll(cluster.StartAsync(1), cluster.StartAsync(2));
         using var channel = ChannelTo(cluster, 1);
-        await UntilDoneAsync(() => Sequences(channel).NextAsync(new NextRequest { Name = "first" }, cancellationToken: Token).ResponseAsync);
+        await UntilDoneAsync(() =>
+            Sequences(channel).NextAsync(new NextRequest { Name = "first" }, cancellationToken: Token).ResponseAsync
+        );
         var leader = (int)(await cluster.Api(1).GetAsync("/v1/cluster")).Json["leader"]!;
         await cluster.StopAsync(3 - leader);
         return (leader, 3 - leader);
     }
 
-    private static async Task<RpcException> FailureAsync(Task call) => await Assert.ThrowsAsync<RpcException>(() => call);
+    private static async Task<RpcException> FailureAsync(Task call) =>
+        await Assert.ThrowsAsync<RpcException>(() => call);
 
-    private static (StatusCode, string?) WordOf(RpcException failure) => (failure.StatusCode, failure.Trailers.GetValue("ordo-reason"));
+    private static (StatusCode, string?) WordOf(RpcException failure) =>
+        (failure.StatusCode, failure.Trailers.GetValue("ordo-reason"));
 
     private static (StatusCode, string?) WordOf(NextItemReply reply) => ((StatusCode)reply.Code, reply.Reason);
 

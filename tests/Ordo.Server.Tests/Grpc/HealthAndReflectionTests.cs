@@ -28,11 +28,12 @@ public sealed class HealthAndReflectionTests
         await UntilToldAsync(watched, ServingStatus.Serving);
         await cluster.StopAsync(2);
         await UntilToldAsync(watched, ServingStatus.NotServing);
-        Assert.Equal(ServingStatus.NotServing, (await health.CheckAsync(new HealthCheckRequest { Service = service }, cancellationToken: Token)).Status);
+        Assert.Equal(
+            ServingStatus.NotServing,
+            (await health.CheckAsync(new HealthCheckRequest { Service = service }, cancellationToken: Token)).Status
+        );
         await cluster.StopAsync(1);
-        while (await watched.ResponseStream.MoveNext(Token))
-        {
-        }
+        while (await watched.ResponseStream.MoveNext(Token)) { }
     }
 
     [Fact]
@@ -45,7 +46,10 @@ public sealed class HealthAndReflectionTests
         using var watched = health.Watch(new HealthCheckRequest(), cancellationToken: Token);
         await UntilToldAsync(watched, ServingStatus.Serving);
         Assert.Equal(System.Net.HttpStatusCode.OK, (await cluster.Api(1).GetAsync("/health/ready")).Status);
-        Assert.Equal(ServingStatus.Serving, (await health.CheckAsync(new HealthCheckRequest(), cancellationToken: Token)).Status);
+        Assert.Equal(
+            ServingStatus.Serving,
+            (await health.CheckAsync(new HealthCheckRequest(), cancellationToken: Token)).Status
+        );
     }
 
     [Fact]
@@ -56,7 +60,9 @@ public sealed class HealthAndReflectionTests
         using var channel = ChannelTo(cluster);
         var health = new Health.HealthClient(channel);
         var asked = new HealthCheckRequest { Service = "ordo.v1.Nothing" };
-        var failure = await Assert.ThrowsAsync<RpcException>(async () => await health.CheckAsync(asked, cancellationToken: Token));
+        var failure = await Assert.ThrowsAsync<RpcException>(async () =>
+            await health.CheckAsync(asked, cancellationToken: Token)
+        );
         Assert.Equal(StatusCode.NotFound, failure.StatusCode);
         using var watched = health.Watch(asked, cancellationToken: Token);
         Assert.Equal(ServingStatus.ServiceUnknown, (await NextAsync(watched.ResponseStream)).Status);
@@ -69,23 +75,42 @@ public sealed class HealthAndReflectionTests
         await cluster.StartAsync(1);
         using var channel = ChannelTo(cluster);
         var health = new Health.HealthClient(channel);
-        using var call = new ServerReflection.ServerReflectionClient(channel).ServerReflectionInfo(cancellationToken: Token);
+        using var call = new ServerReflection.ServerReflectionClient(channel).ServerReflectionInfo(
+            cancellationToken: Token
+        );
         await call.RequestStream.WriteAsync(new ServerReflectionRequest { ListServices = "" }, Token);
         Assert.Subset(
-            (await NextAsync(call.ResponseStream)).ListServicesResponse.Service.Select(service => service.Name).ToHashSet(),
-            new HashSet<string> { "grpc.health.v1.Health", "grpc.reflection.v1alpha.ServerReflection", "ordo.v1.Cluster", "ordo.v1.Sequences" });
-        await call.RequestStream.WriteAsync(new ServerReflectionRequest { FileContainingSymbol = "ordo.v1.Sequences.NextStream" }, Token);
+            (await NextAsync(call.ResponseStream))
+                .ListServicesResponse.Service.Select(service => service.Name)
+                .ToHashSet(),
+            new HashSet<string>
+            {
+                "grpc.health.v1.Health",
+                "grpc.reflection.v1alpha.ServerReflection",
+                "ordo.v1.Cluster",
+                "ordo.v1.Sequences",
+            }
+        );
+        await call.RequestStream.WriteAsync(
+            new ServerReflectionRequest { FileContainingSymbol = "ordo.v1.Sequences.NextStream" },
+            Token
+        );
         Assert.NotEmpty((await NextAsync(call.ResponseStream)).FileDescriptorResponse.FileDescriptorProto);
     }
 
-    private static GrpcChannel ChannelTo(Cluster cluster) => GrpcChannel.ForAddress($"http://{cluster.Members[0].Address}:{cluster.Members[0].ApiPort}");
+    private static GrpcChannel ChannelTo(Cluster cluster) =>
+        GrpcChannel.ForAddress($"http://{cluster.Members[0].Address}:{cluster.Members[0].ApiPort}");
 
-    /// <summary>Reads on until a status is told: on a busy machine the two members lose each other for a moment, and the watch tells that too.</summary>
-    private static async Task UntilToldAsync(AsyncServerStreamingCall<HealthCheckResponse> watched, ServingStatus wanted)
+    /// <summary>
+    /// Reads on until a status is told: on a busy machine the two members lose each other for a moment, and the watch
+    /// tells that too.
+    /// </summary>
+    private static async Task UntilToldAsync(
+        AsyncServerStreamingCall<HealthCheckResponse> watched,
+        ServingStatus wanted
+    )
     {
-        while ((await NextAsync(watched.ResponseStream)).Status != wanted)
-        {
-        }
+        while ((await NextAsync(watched.ResponseStream)).Status != wanted) { }
     }
 
     private static async Task<T> NextAsync<T>(IAsyncStreamReader<T> replies)

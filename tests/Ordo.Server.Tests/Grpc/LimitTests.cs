@@ -21,7 +21,10 @@ public sealed class LimitTests(OneMember member) : IClassFixture<OneMember>
     [InlineData("grpc.health.v1.Health/Check")]
     [InlineData("grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo")]
     public async Task A_message_longer_than_the_longest_frame_is_refused(string method) =>
-        Assert.Equal((int)StatusCode.ResourceExhausted, (await _caller.CallAsync($"/{method}", Padded(NextStream.MaxFrameBytes + 1))).Code);
+        Assert.Equal(
+            (int)StatusCode.ResourceExhausted,
+            (await _caller.CallAsync($"/{method}", Padded(NextStream.MaxFrameBytes + 1))).Code
+        );
 
     [Theory]
     [InlineData("Next")]
@@ -35,7 +38,10 @@ public sealed class LimitTests(OneMember member) : IClassFixture<OneMember>
 
     [Fact]
     public async Task A_method_that_is_not_there_is_unimplemented() =>
-        Assert.Equal((int)StatusCode.Unimplemented, (await _caller.CallAsync(Service + "Nothing", new NextRequest())).Code);
+        Assert.Equal(
+            (int)StatusCode.Unimplemented,
+            (await _caller.CallAsync(Service + "Nothing", new NextRequest())).Code
+        );
 
     [Fact]
     public async Task The_longest_frame_that_clients_send_is_taken()
@@ -50,20 +56,34 @@ public sealed class LimitTests(OneMember member) : IClassFixture<OneMember>
         });
         Assert.InRange(frame.CalculateSize(), 400 * 1024, NextStream.MaxFrameBytes);
         var ended = await _caller.CallAsync(Service + "NextStream", frame);
-        Assert.Equal((0, NextStream.MaxFrameItems), (ended.Code, ended.Messages.Sum(message => NextReplyFrame.Parser.ParseFrom(message).Items.Count)));
+        Assert.Equal(
+            (0, NextStream.MaxFrameItems),
+            (ended.Code, ended.Messages.Sum(message => NextReplyFrame.Parser.ParseFrom(message).Items.Count))
+        );
     }
 
     [Fact]
     public async Task A_frame_of_more_items_is_invalid_and_none_of_them_is_done()
     {
         var ended = await _caller.CallAsync(
-            Service + "NextStream", FrameOf(NextStream.MaxFrameItems + 1, index => new NextItem { Number = (ulong)index + 1, Name = "limit:items" }));
+            Service + "NextStream",
+            FrameOf(NextStream.MaxFrameItems + 1, index => new NextItem
+            {
+                Number = (ulong)index + 1,
+                Name = "limit:items",
+            })
+        );
         Assert.Equal((int)StatusCode.InvalidArgument, ended.Code);
         Assert.Equal("A frame has 1025 items; allowed: at most 1024.", ended.Detail);
-        Assert.Equal((int)StatusCode.NotFound, (await _caller.CallAsync(Service + "Get", new GetRequest { Name = "limit:items" })).Code);
+        Assert.Equal(
+            (int)StatusCode.NotFound,
+            (await _caller.CallAsync(Service + "Get", new GetRequest { Name = "limit:items" })).Code
+        );
     }
 
-    /// <summary>A message of exactly so many bytes, which every method can parse: a field that none of them knows.</summary>
+    /// <summary>
+    /// A message of exactly so many bytes, which every method can parse: a field that none of them knows.
+    /// </summary>
     private static NextRequest Padded(int bytes)
     {
         const int Tag = (2000 << 3) | 2;
@@ -72,7 +92,15 @@ public sealed class LimitTests(OneMember member) : IClassFixture<OneMember>
         using (var output = new CodedOutputStream(written, leaveOpen: true))
         {
             output.WriteTag(Tag);
-            output.WriteBytes(ByteString.CopyFrom(new byte[bytes - CodedOutputStream.ComputeRawVarint32Size(Tag) - CodedOutputStream.ComputeRawVarint32Size((uint)bytes)]));
+            output.WriteBytes(
+                ByteString.CopyFrom(
+                    new byte[
+                        bytes
+                            - CodedOutputStream.ComputeRawVarint32Size(Tag)
+                            - CodedOutputStream.ComputeRawVarint32Size((uint)bytes)
+                    ]
+                )
+            );
         }
 
         message.MergeFrom(written.ToArray());
@@ -80,5 +108,6 @@ public sealed class LimitTests(OneMember member) : IClassFixture<OneMember>
         return message;
     }
 
-    private static NextFrame FrameOf(int items, Func<int, NextItem> item) => new() { Items = { Enumerable.Range(0, items).Select(item) } };
+    private static NextFrame FrameOf(int items, Func<int, NextItem> item) =>
+        new() { Items = { Enumerable.Range(0, items).Select(item) } };
 }

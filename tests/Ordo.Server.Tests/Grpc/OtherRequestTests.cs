@@ -5,7 +5,9 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Grpc;
 
-/// <summary>Requests beside the methods of the gRPC face: clients of gRPC get its status, everybody else what HTTP has for it.</summary>
+/// <summary>
+/// Requests beside the methods of the gRPC face: clients of gRPC get its status, everybody else what HTTP has for it.
+/// </summary>
 public sealed class OtherRequestTests(OneListeningMember member) : IClassFixture<OneListeningMember>
 {
     [Theory]
@@ -15,8 +17,18 @@ public sealed class OtherRequestTests(OneListeningMember member) : IClassFixture
     {
         using var channel = GrpcChannel.ForAddress(member.Api.Address);
         var nothing = Marshallers.Create<string>(_ => [], _ => "");
-        using var call = channel.CreateCallInvoker().AsyncUnaryCall(new Method<string, string>(MethodType.Unary, service, method, nothing, nothing), host: null, default, "");
-        Assert.Equal(StatusCode.Unimplemented, (await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync)).StatusCode);
+        using var call = channel
+            .CreateCallInvoker()
+            .AsyncUnaryCall(
+                new Method<string, string>(MethodType.Unary, service, method, nothing, nothing),
+                host: null,
+                default,
+                ""
+            );
+        Assert.Equal(
+            StatusCode.Unimplemented,
+            (await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync)).StatusCode
+        );
     }
 
     [Theory]

@@ -8,7 +8,10 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Grpc;
 
-/// <summary>A member that stops ends every stream with a status of its own. Without a socket: the client of .NET may lose a status that a reset follows.</summary>
+/// <summary>
+/// A member that stops ends every stream with a status of its own. Without a socket: the client of .NET may lose a
+/// status that a reset follows.
+/// </summary>
 public sealed class StopTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -19,26 +22,47 @@ public sealed class StopTests
         await using var member = new OneMember();
         await member.InitializeAsync();
         var server = (TestServer)member.Services.GetRequiredService<IServer>();
-        using var channel = GrpcChannel.ForAddress(server.BaseAddress, new GrpcChannelOptions { HttpHandler = server.CreateHandler() });
+        using var channel = GrpcChannel.ForAddress(
+            server.BaseAddress,
+            new GrpcChannelOptions { HttpHandler = server.CreateHandler() }
+        );
         var sequences = new Sequences.SequencesClient(channel);
         using var used = sequences.NextStream(cancellationToken: Token);
         Assert.Equal(1, (await FirstAsync(used, new NextItem { Number = 1, Name = "a" })).First);
         using var idle = sequences.NextStream(cancellationToken: Token);
-        Assert.Equal((int)StatusCode.NotFound, (await FirstAsync(idle, new NextItem { Number = 1, Name = "b", MustExist = true })).Code);
+        Assert.Equal(
+            (int)StatusCode.NotFound,
+            (
+                await FirstAsync(
+                    idle,
+                    new NextItem
+                    {
+                        Number = 1,
+                        Name = "b",
+                        MustExist = true,
+                    }
+                )
+            ).Code
+        );
 
         var ends = Task.WhenAll(EndOfAsync(used), EndOfAsync(idle));
         await member.Server.StopAsync();
         Assert.All(await ends, end => Assert.Equal((StatusCode.Unavailable, "not-done"), end));
     }
 
-    private static async Task<NextItemReply> FirstAsync(AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> call, NextItem item)
+    private static async Task<NextItemReply> FirstAsync(
+        AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> call,
+        NextItem item
+    )
     {
         await call.RequestStream.WriteAsync(new NextFrame { Items = { item } }, Token);
         Assert.True(await call.ResponseStream.MoveNext(Token));
         return Assert.Single(call.ResponseStream.Current.Items);
     }
 
-    private static async Task<(StatusCode, string?)> EndOfAsync(AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> call)
+    private static async Task<(StatusCode, string?)> EndOfAsync(
+        AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> call
+    )
     {
         var end = await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext(Token));
         return (end.StatusCode, end.Trailers.GetValue("ordo-reason") ?? throw end);

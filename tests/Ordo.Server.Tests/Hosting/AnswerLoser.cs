@@ -3,7 +3,10 @@ using System.Net.Sockets;
 
 namespace Ordo.Server.Tests.Hosting;
 
-/// <summary>The way to a member, on which answers get lost when a test wants it: requests arrive, and then the connection breaks.</summary>
+/// <summary>
+/// The way to a member, on which answers get lost when a test wants it: requests arrive, and then the connection
+/// breaks.
+/// </summary>
 internal sealed class AnswerLoser : IAsyncDisposable
 {
     private readonly int _memberPort;

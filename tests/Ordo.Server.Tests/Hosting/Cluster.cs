@@ -21,7 +21,17 @@ internal sealed class Cluster : IAsyncDisposable
 
     /// <summary>Members from 1 on, on free ports, with their data in a folder.</summary>
     public static IReadOnlyList<MemberEntry> MembersIn(TemporaryFolder folder, int count) =>
-        [.. Enumerable.Range(1, count).Select(id => new MemberEntry(id, "127.0.0.1", FreePorts.Tcp(), FreePorts.Tcp(), folder[$"member-{id}"]))];
+        [
+            .. Enumerable
+                .Range(1, count)
+                .Select(id => new MemberEntry(
+                    id,
+                    "127.0.0.1",
+                    FreePorts.Tcp(),
+                    FreePorts.Tcp(),
+                    folder[$"member-{id}"]
+                )),
+        ];
 
     /// <summary>What every member runs with; a test changes it before it starts members.</summary>
     public Func<OrdoMemberOptions, OrdoMemberOptions> With { get; set; } = options => options;
@@ -29,15 +39,18 @@ internal sealed class Cluster : IAsyncDisposable
     private bool IsAlone => Members.Count == 1;
 
     /// <summary>The options of a member.</summary>
-    public OrdoMemberOptions OptionsOf(int id) => With(new OrdoMemberOptions
-    {
-        Member = id,
-        Members = [.. Members],
-        DataDirectory = Members[id - 1].Data,
-        ElectionTimeoutMin = IsAlone ? OneMember.ElectionTimeoutMin : TimeSpan.FromMilliseconds(100),
-        ElectionTimeoutMax = IsAlone ? OneMember.ElectionTimeoutMax : TimeSpan.FromMilliseconds(200),
-        Heartbeat = TimeSpan.FromMilliseconds(10),
-    });
+    public OrdoMemberOptions OptionsOf(int id) =>
+        With(
+            new OrdoMemberOptions
+            {
+                Member = id,
+                Members = [.. Members],
+                DataDirectory = Members[id - 1].Data,
+                ElectionTimeoutMin = IsAlone ? OneMember.ElectionTimeoutMin : TimeSpan.FromMilliseconds(100),
+                ElectionTimeoutMax = IsAlone ? OneMember.ElectionTimeoutMax : TimeSpan.FromMilliseconds(200),
+                Heartbeat = TimeSpan.FromMilliseconds(10),
+            }
+        );
 
     public OrdoServer Build(int id) => OrdoServer.Build(OptionsOf(id), NullLoggerFactory.Instance);
 
@@ -59,7 +72,10 @@ internal sealed class Cluster : IAsyncDisposable
     /// <summary>Requests to one member over its port.</summary>
     public Api Api(int id)
     {
-        var client = new HttpClient { BaseAddress = new Uri($"http://{Members[id - 1].Address}:{Members[id - 1].ApiPort}") };
+        var client = new HttpClient
+        {
+            BaseAddress = new Uri($"http://{Members[id - 1].Address}:{Members[id - 1].ApiPort}"),
+        };
         _clients.Add(client);
         return new Api(client);
     }

@@ -14,11 +14,17 @@ public sealed class ConnectionLimitTests
         limit.Refuse();
         clock.Advance(TimeSpan.FromSeconds(59.999));
         limit.Refuse();
-        Assert.Equal(["Warning: The API port has its 2 connections; 1 more were closed since the start. Close some."], log.Told);
+        Assert.Equal(
+            ["Warning: The API port has its 2 connections; 1 more were closed since the start. Close some."],
+            log.Told
+        );
         clock.Advance(TimeSpan.FromMilliseconds(1));
         limit.Refuse();
         limit.Refuse();
-        Assert.Equal("Warning: The API port has its 2 connections; 4 more were closed since the start. Close some.", log.Told[^1]);
+        Assert.Equal(
+            "Warning: The API port has its 2 connections; 4 more were closed since the start. Close some.",
+            log.Told[^1]
+        );
         Assert.Equal((2, 5L), (log.Told.Count, limit.Refused));
     }
 
@@ -37,11 +43,16 @@ public sealed class ConnectionLimitTests
     public void A_member_does_not_start_where_it_would_soon_find_no_file_left()
     {
         new OpenFiles(500).ExpectEnough();
-        Assert.StartsWith("This process may have only 256 files open", Assert.Throws<ServerStartException>(new OpenFiles(256).ExpectEnough).Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "This process may have only 256 files open",
+            Assert.Throws<ServerStartException>(new OpenFiles(256).ExpectEnough).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
-    public void A_process_knows_how_many_files_it_may_open() => Assert.InRange(OpenFiles.OfProcess.Limit, 256, int.MaxValue - 1);
+    public void A_process_knows_how_many_files_it_may_open() =>
+        Assert.InRange(OpenFiles.OfProcess.Limit, 256, int.MaxValue - 1);
 
     private sealed class Lines : ILogger<ConnectionLimit>
     {
@@ -52,7 +63,12 @@ public sealed class ConnectionLimitTests
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            Told.Add($"{logLevel}: {formatter(state, exception)}");
+        public void Log<TState>(
+            LogLevel logLevel,
+            EventId eventId,
+            TState state,
+            Exception? exception,
+            Func<TState, Exception?, string> formatter
+        ) => Told.Add($"{logLevel}: {formatter(state, exception)}");
     }
 }

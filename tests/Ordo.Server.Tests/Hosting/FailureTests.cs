@@ -14,30 +14,44 @@ public sealed class FailureTests
         await cluster.StartAsync(1);
         var api = cluster.Api(1);
         var refused = await api.PostAsync("/v1/sequences/a/next");
-        Assert.Equal((HttpStatusCode.ServiceUnavailable, "not-done", "1"), (refused.Status, refused.Code, refused.Header("Retry-After")));
+        Assert.Equal(
+            (HttpStatusCode.ServiceUnavailable, "not-done", "1"),
+            (refused.Status, refused.Code, refused.Header("Retry-After"))
+        );
         Assert.Contains("No leader", (string?)refused.Json["detail"], StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await api.GetAsync("/v1/sequences")).Status);
         Assert.Equal("""{"sequences":[]}""", (await api.GetAsync("/v1/sequences?read=local")).Text);
         var ready = await api.GetAsync("/health/ready");
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "not-ready"), (ready.Status, ready.Code));
         Assert.Equal(
-            "No majority of the members answered this one within 200 ms, so it cannot serve. /v1/cluster shows which members it hears of.", (string?)ready.Json["detail"]);
+            "No majority of the members answered this one within 200 ms, so it cannot serve. /v1/cluster shows which members it hears of.",
+            (string?)ready.Json["detail"]
+        );
         Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/health/live")).Status);
         var shown = await api.GetAsync("/v1/cluster");
         Assert.Equal((HttpStatusCode.OK, null), (shown.Status, shown.Json["leader"]));
-        Assert.Equal(["unreachable", "unreachable"], shown.Json["members"]!.AsArray().Skip(1).Select(member => (string?)member!["role"]));
+        Assert.Equal(
+            ["unreachable", "unreachable"],
+            shown.Json["members"]!.AsArray().Skip(1).Select(member => (string?)member!["role"])
+        );
     }
 
     [Fact]
     public async Task More_requests_than_may_wait_are_refused_as_busy_and_the_others_go_on()
     {
-        await using var cluster = new Cluster(2) { With = options => options with { MaxPending = 5, Deadline = TimeSpan.FromMinutes(1) } };
+        await using var cluster = new Cluster(2)
+        {
+            With = options => options with { MaxPending = 5, Deadline = TimeSpan.FromMinutes(1) },
+        };
         await cluster.StartAsync(1);
         var api = cluster.Api(1);
         var asked = Enumerable.Range(0, 6).Select(_ => api.PostAsync("/v1/sequences/a/next")).ToList();
         var first = await Task.WhenAny(asked);
         var refused = await first;
-        Assert.Equal((HttpStatusCode.ServiceUnavailable, "not-done", "1"), (refused.Status, refused.Code, refused.Header("Retry-After")));
+        Assert.Equal(
+            (HttpStatusCode.ServiceUnavailable, "not-done", "1"),
+            (refused.Status, refused.Code, refused.Header("Retry-After"))
+        );
         Assert.StartsWith("Busy: 5 commands wait", (string?)refused.Json["detail"], StringComparison.Ordinal);
 
         await cluster.StartAsync(2);
@@ -50,13 +64,15 @@ public sealed class FailureTests
     {
         await using var cluster = new Cluster(2)
         {
-            // The leader stays leader once it is alone for far longer than the request takes on a busy machine. Its price is the wait for the first election.
-            With = options => options with
-            {
-                Deadline = ShortDeadline,
-                ElectionTimeoutMin = 30 * ShortDeadline,
-                ElectionTimeoutMax = 40 * ShortDeadline,
-            },
+            // The leader stays leader once it is alone for far longer than the request takes on a busy machine. Its
+            // price is the wait for the first election.
+            With = options =>
+                options with
+                {
+                    Deadline = ShortDeadline,
+                    ElectionTimeoutMin = 30 * ShortDeadline,
+                    ElectionTimeoutMax = 40 * ShortDeadline,
+                },
         };
         await Task.WhenAll(cluster.StartAsync(1), cluster.StartAsync(2));
         var leader = await LeaderAsync(cluster);
@@ -68,9 +84,13 @@ public sealed class FailureTests
         Assert.Contains("same key", (string?)unknown.Json["detail"], StringComparison.Ordinal);
 
         await cluster.StartAsync(other);
-        var retried = await UntilOkAsync(() => cluster.Api(other).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k")));
+        var retried = await UntilOkAsync(() =>
+            cluster.Api(other).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"))
+        );
         Assert.Equal((1, 1), ((int)retried.Json["first"]!, (int)retried.Json["last"]!));
-        var second = await UntilOkAsync(() => cluster.Api(leader).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k2")));
+        var second = await UntilOkAsync(() =>
+            cluster.Api(leader).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k2"))
+        );
         Assert.Equal(2, (int)second.Json["first"]!);
     }
 
@@ -96,7 +116,11 @@ public sealed class FailureTests
         for (var round = 1; round <= 20; round++)
         {
             var key = $"round-{round}";
-            var answers = await Task.WhenAll(Enumerable.Range(1, 3).Select(id => cluster.Api(id).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", key))));
+            var answers = await Task.WhenAll(
+                Enumerable
+                    .Range(1, 3)
+                    .Select(id => cluster.Api(id).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", key)))
+            );
             Assert.Equal([round, round, round], answers.Select(answer => (int)answer.Json["first"]!));
             Assert.Equal(2, answers.Count(answer => answer.Header("Ordo-Repeated") == "true"));
         }
@@ -119,7 +143,10 @@ public sealed class FailureTests
                 return answer;
             }
 
-            Assert.True(answer.Status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout, answer.Text);
+            Assert.True(
+                answer.Status is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout,
+                answer.Text
+            );
         }
     }
 }

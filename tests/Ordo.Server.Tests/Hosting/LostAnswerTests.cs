@@ -14,7 +14,14 @@ public sealed class LostAnswerTests
         await cluster.StartAsync(1);
         var api = cluster.Api(1);
         await using var way = new AnswerLoser(cluster.Members[0].ApiPort);
-        await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = [way.Address], Timeout = TimeSpan.FromMinutes(1), StallTimeout = TimeSpan.FromMinutes(1) });
+        await using var client = new OrdoClient(
+            new OrdoClientOptions
+            {
+                Endpoints = [way.Address],
+                Timeout = TimeSpan.FromMinutes(1),
+                StallTimeout = TimeSpan.FromMinutes(1),
+            }
+        );
         var invoices = client.Sequence("invoices");
         Assert.Equal(1, await invoices.NextAsync(Cancellation));
 

@@ -6,10 +6,15 @@ using Ordo.Server.Options;
 
 namespace Ordo.Server.Tests.Hosting;
 
-/// <summary>A cluster of one real member with its data in a temporary directory; requests reach it without a socket.</summary>
+/// <summary>
+/// A cluster of one real member with its data in a temporary directory; requests reach it without a socket.
+/// </summary>
 public sealed class OneMember : IAsyncLifetime
 {
-    /// <summary>One that is alone leads at once, without a time-out: they only bound how long it may take for a barrier on a busy machine and still be ready.</summary>
+    /// <summary>
+    /// One that is alone leads at once, without a time-out: they only bound how long it may take for a barrier on a
+    /// busy machine and still be ready.
+    /// </summary>
     internal static readonly TimeSpan ElectionTimeoutMin = TimeSpan.FromSeconds(5);
 
     /// <inheritdoc cref="ElectionTimeoutMin"/>
@@ -38,7 +43,8 @@ public sealed class OneMember : IAsyncLifetime
                 Heartbeat = TimeSpan.FromMilliseconds(10),
             },
             NullLoggerFactory.Instance,
-            web => web.UseTestServer());
+            web => web.UseTestServer()
+        );
         await _server.StartAsync();
         await _server.Running;
         Api = new Api(((TestServer)_server.Services.GetRequiredService<IServer>()).CreateClient());

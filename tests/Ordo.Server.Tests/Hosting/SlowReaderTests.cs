@@ -16,9 +16,13 @@ namespace Ordo.Server.Tests.Hosting;
 /// <summary>Clients that ask and do not read.</summary>
 public sealed class SlowReaderTests
 {
-    /// <summary>SETTINGS that close the windows of all streams, and GET /health/live on stream 1; names and values stand as they are (RFC 7541 §6.2.2).</summary>
+    /// <summary>
+    /// SETTINGS that close the windows of all streams, and GET /health/live on stream 1; names and values stand as they
+    /// are (RFC 7541 §6.2.2).
+    /// </summary>
     private const string ClosedWindow = "\0\0\u0006\u0004\0\0\0\0\0\0\u0004\0\0\0\0";
-    private const string Ask = "\0\0\u0024\u0001\u0005\0\0\0\u0001\u0082\u0086\0\u0005:path\u000c/health/live\0\u000a:authority\u0001x";
+    private const string Ask =
+        "\0\0\u0024\u0001\u0005\0\0\0\u0001\u0082\u0086\0\u0005:path\u000c/health/live\0\u000a:authority\u0001x";
     private const string OpenedWindow = "\0\0\u0004\u0008\0\0\0\0\u0001\0\0\u0010\0";
     private const string Answer = """{"status":"live"}""";
 
@@ -27,7 +31,9 @@ public sealed class SlowReaderTests
     {
         await using var cluster = new Cluster(1);
         var server = await cluster.StartAsync(1);
-        Assert.Null(server.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value.Limits.MinResponseDataRate); // Else Kestrel counts the time.
+        Assert.Null(
+            server.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value.Limits.MinResponseDataRate
+        ); // Else Kestrel counts the time.
 
         using var slow = await Wire.ConnectAsync(new IPEndPoint(IPAddress.Loopback, cluster.Members[0].ApiPort));
         await slow.SendAsync(Wire.Preface + ClosedWindow + Ask);
@@ -90,7 +96,10 @@ public sealed class SlowReaderTests
         while (!received.Contains(part, StringComparison.Ordinal))
         {
             var more = await wire.ReceiveAsync(1);
-            Assert.True(more.Length > 0, $"The connection was cut: {Convert.ToHexString(Encoding.Latin1.GetBytes(received))}");
+            Assert.True(
+                more.Length > 0,
+                $"The connection was cut: {Convert.ToHexString(Encoding.Latin1.GetBytes(received))}"
+            );
             received += more;
         }
 

@@ -11,13 +11,24 @@ public sealed class StartAndStopTests
     public async Task A_taken_port_is_named_with_what_to_do()
     {
         await using var cluster = new Cluster(1);
-        foreach (var (port, key) in new[] { (cluster.Members[0].ApiPort, "apiPort"), (cluster.Members[0].PeerPort, "peerPort") })
+        foreach (
+            var (port, key) in new[]
+            {
+                (cluster.Members[0].ApiPort, "apiPort"),
+                (cluster.Members[0].PeerPort, "peerPort"),
+            }
+        )
         {
             using var other = new TcpListener(IPAddress.Loopback, port);
             other.Start();
             await using var server = cluster.Build(1);
-            var failure = await Assert.ThrowsAsync<ServerStartException>(() => server.StartAsync(TestContext.Current.CancellationToken));
-            Assert.Equal($"Port {port} of 127.0.0.1 is taken. Stop what listens there, or give member 1 another {key} in its configuration.", failure.Message);
+            var failure = await Assert.ThrowsAsync<ServerStartException>(() =>
+                server.StartAsync(TestContext.Current.CancellationToken)
+            );
+            Assert.Equal(
+                $"Port {port} of 127.0.0.1 is taken. Stop what listens there, or give member 1 another {key} in its configuration.",
+                failure.Message
+            );
         }
     }
 
@@ -34,7 +45,10 @@ public sealed class StartAndStopTests
     {
         await using var cluster = new Cluster(2);
         cluster.With = options => options with { DataDirectory = cluster.Members[1].Data };
-        AssertOneLine(Assert.Throws<ServerStartException>(() => cluster.Build(1)), "is the directory of member 2, not of member 1");
+        AssertOneLine(
+            Assert.Throws<ServerStartException>(() => cluster.Build(1)),
+            "is the directory of member 2, not of member 1"
+        );
     }
 
     [Fact]
@@ -44,7 +58,10 @@ public sealed class StartAndStopTests
         var file = Path.Combine(cluster.Members[0].Data, "file");
         await File.WriteAllTextAsync(file, "", TestContext.Current.CancellationToken);
         cluster.With = options => options with { DataDirectory = Path.Combine(file, "below") };
-        AssertOneLine(Assert.Throws<ServerStartException>(() => cluster.Build(1)), $"The directory {file}/below cannot be used: ");
+        AssertOneLine(
+            Assert.Throws<ServerStartException>(() => cluster.Build(1)),
+            $"The directory {file}/below cannot be used: "
+        );
     }
 
     [Fact]
@@ -60,9 +77,13 @@ public sealed class StartAndStopTests
         // 192.0.2.1 is kept for documentation (RFC 5737): no machine has it.
         await using var cluster = new Cluster(1) { With = options => options with { Listen = "192.0.2.1" } };
         await using var server = cluster.Build(1);
-        var failure = await Assert.ThrowsAsync<ServerStartException>(() => server.StartAsync(TestContext.Current.CancellationToken));
+        var failure = await Assert.ThrowsAsync<ServerStartException>(() =>
+            server.StartAsync(TestContext.Current.CancellationToken)
+        );
         Assert.Equal(
-            "listen is 192.0.2.1, which is no address of this machine. Give member 1 one that is: --set listen=ADDRESS, or * for all.", failure.Message);
+            "listen is 192.0.2.1, which is no address of this machine. Give member 1 one that is: --set listen=ADDRESS, or * for all.",
+            failure.Message
+        );
     }
 
     [Theory]
@@ -108,8 +129,7 @@ public sealed class StartAndStopTests
         {
             ready = await api.GetAsync("/health/ready");
             Assert.Equal(HttpStatusCode.ServiceUnavailable, ready.Status);
-        }
-        while (!((string)ready.Json["detail"]!).Contains("does not vote", StringComparison.Ordinal));
+        } while (!((string)ready.Json["detail"]!).Contains("does not vote", StringComparison.Ordinal));
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await api.PostAsync("/v1/sequences/a/next")).Status);
         Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/v1/cluster")).Status);

@@ -29,23 +29,53 @@ public sealed class TlsTests : IDisposable
     {
         using var root = Authority();
         using var certificate = Issued(root);
-        var files = Files(certificate.ExportCertificatePem() + "\n" + root.ExportCertificatePem(), _key.ExportPkcs8PrivateKeyPem());
+        var files = Files(
+            certificate.ExportCertificatePem() + "\n" + root.ExportCertificatePem(),
+            _key.ExportPkcs8PrivateKeyPem()
+        );
         await using var cluster = new Cluster(1) { With = options => options with { Tls = files } };
         await cluster.StartAsync(1);
         var address = new Uri($"https://127.0.0.1:{cluster.Members[0].ApiPort}");
 
-        using var client = new HttpClient(new SocketsHttpHandler { SslOptions = Trusting(root) }) { BaseAddress = address };
+        using var client = new HttpClient(new SocketsHttpHandler { SslOptions = Trusting(root) })
+        {
+            BaseAddress = address,
+        };
         foreach (var version in new[] { HttpVersion.Version11, HttpVersion.Version20 })
         {
-            using var request = new HttpRequestMessage(HttpMethod.Post, "/v1/sequences/a/next") { Version = version, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
+            using var request = new HttpRequestMessage(HttpMethod.Post, "/v1/sequences/a/next")
+            {
+                Version = version,
+                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            };
             using var answer = await client.SendAsync(request, Token);
             Assert.Equal((HttpStatusCode.OK, version), (answer.StatusCode, answer.Version));
         }
 
-        using var channel = GrpcChannel.ForAddress(address, new GrpcChannelOptions { HttpHandler = new SocketsHttpHandler { SslOptions = Trusting(root) }, DisposeHttpClient = true });
-        Assert.Equal(3, (await new Sequences.SequencesClient(channel).NextAsync(new NextRequest { Name = "a" }, cancellationToken: Token)).First);
+        using var channel = GrpcChannel.ForAddress(
+            address,
+            new GrpcChannelOptions
+            {
+                HttpHandler = new SocketsHttpHandler { SslOptions = Trusting(root) },
+                DisposeHttpClient = true,
+            }
+        );
+        Assert.Equal(
+            3,
+            (
+                await new Sequences.SequencesClient(channel).NextAsync(
+                    new NextRequest { Name = "a" },
+                    cancellationToken: Token
+                )
+            ).First
+        );
         using var clear = GrpcChannel.ForAddress($"http://127.0.0.1:{address.Port}");
-        var failure = await Assert.ThrowsAsync<RpcException>(async () => await new Sequences.SequencesClient(clear).NextAsync(new NextRequest { Name = "a" }, cancellationToken: Token));
+        var failure = await Assert.ThrowsAsync<RpcException>(async () =>
+            await new Sequences.SequencesClient(clear).NextAsync(
+                new NextRequest { Name = "a" },
+                cancellationToken: Token
+            )
+        );
         Assert.Equal(StatusCode.Unavailable, failure.StatusCode);
     }
 
@@ -57,17 +87,43 @@ public sealed class TlsTests : IDisposable
         using var future = Own(DateTimeOffset.UtcNow.AddDays(2), DateTimeOffset.UtcNow.AddDays(3));
         using var other = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var (pem, key) = (certificate.ExportCertificatePem(), _key.ExportPkcs8PrivateKeyPem());
-        var encrypted = _key.ExportEncryptedPkcs8PrivateKeyPem("secret", new PbeParameters(PbeEncryptionAlgorithm.Aes128Cbc, HashAlgorithmName.SHA256, 1000));
+        var encrypted = _key.ExportEncryptedPkcs8PrivateKeyPem(
+            "secret",
+            new PbeParameters(PbeEncryptionAlgorithm.Aes128Cbc, HashAlgorithmName.SHA256, 1000)
+        );
 
-        Fails(new TlsFiles(_directory["none.pem"], Files(pem, key).Key, ""), "tls:certificate is ", "there is no such file.");
-        Fails(new TlsFiles(Files(pem, key).Certificate, _directory["none.pem"], ""), "tls:key is ", "there is no such file.");
+        Fails(
+            new TlsFiles(_directory["none.pem"], Files(pem, key).Key, ""),
+            "tls:certificate is ",
+            "there is no such file."
+        );
+        Fails(
+            new TlsFiles(Files(pem, key).Certificate, _directory["none.pem"], ""),
+            "tls:key is ",
+            "there is no such file."
+        );
         Fails(new TlsFiles(_directory.Path, Files(pem, key).Key, ""), "tls:certificate is ", "it cannot be read: ");
         Fails(Files("hello", key), "tls:certificate is ", "it holds no certificate in PEM.");
-        Fails(Files("-----BEGIN CERTIFICATE-----\nMAAA\n-----END CERTIFICATE-----\n", key), "tls:certificate is ", "it holds no certificate in PEM.");
+        Fails(
+            Files("-----BEGIN CERTIFICATE-----\nMAAA\n-----END CERTIFICATE-----\n", key),
+            "tls:certificate is ",
+            "it holds no certificate in PEM."
+        );
         Fails(Files(pem, "hello"), "tls:key is ", "it holds no private key in PEM that belongs to tls:certificate");
-        Fails(Files(pem, other.ExportPkcs8PrivateKeyPem()), "tls:key is ", "it holds no private key in PEM that belongs to tls:certificate");
+        Fails(
+            Files(pem, other.ExportPkcs8PrivateKeyPem()),
+            "tls:key is ",
+            "it holds no private key in PEM that belongs to tls:certificate"
+        );
         Fails(Files(pem, encrypted), "tls:key is ", "it holds no private key without a password.");
-        Fails(Files(pem, key) with { Authority = _directory["none.pem"] }, "tls:authority is ", "there is no such file.");
+        Fails(
+            Files(pem, key) with
+            {
+                Authority = _directory["none.pem"],
+            },
+            "tls:authority is ",
+            "there is no such file."
+        );
         Fails(Files(expired.ExportCertificatePem(), key), "tls:certificate is ", "it is valid from ");
         Fails(Files(future.ExportCertificatePem(), key), "tls:certificate is ", "it is valid from ");
     }
@@ -75,7 +131,13 @@ public sealed class TlsTests : IDisposable
     private static void Fails(TlsFiles files, string start, string part)
     {
         using var directory = new TemporaryFolder();
-        var options = new OrdoMemberOptions { Member = 1, Members = [.. Cluster.MembersIn(directory, 1)], DataDirectory = directory.Path, Tls = files };
+        var options = new OrdoMemberOptions
+        {
+            Member = 1,
+            Members = [.. Cluster.MembersIn(directory, 1)],
+            DataDirectory = directory.Path,
+            Tls = files,
+        };
         var failure = Assert.Throws<ServerStartException>(() => OrdoServer.Build(options, NullLoggerFactory.Instance));
         Assert.StartsWith(start, failure.Message, StringComparison.Ordinal);
         Assert.Contains(part, failure.Message, StringComparison.Ordinal);
@@ -100,19 +162,37 @@ public sealed class TlsTests : IDisposable
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
-        return request.Create(issuer, DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1), [1, 2, 3, 4]);
+        return request.Create(
+            issuer,
+            DateTimeOffset.UtcNow.AddHours(-1),
+            DateTimeOffset.UtcNow.AddHours(1),
+            [1, 2, 3, 4]
+        );
     }
 
     private static X509Certificate2 Authority()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=Test authority", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, hasPathLengthConstraint: false, pathLengthConstraint: 0, critical: true));
+        request.CertificateExtensions.Add(
+            new X509BasicConstraintsExtension(
+                certificateAuthority: true,
+                hasPathLengthConstraint: false,
+                pathLengthConstraint: 0,
+                critical: true
+            )
+        );
         return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
     }
 
-    private static SslClientAuthenticationOptions Trusting(X509Certificate2 root) => new()
-    {
-        CertificateChainPolicy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, CustomTrustStore = { root }, RevocationMode = X509RevocationMode.NoCheck },
-    };
+    private static SslClientAuthenticationOptions Trusting(X509Certificate2 root) =>
+        new()
+        {
+            CertificateChainPolicy = new X509ChainPolicy
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                CustomTrustStore = { root },
+                RevocationMode = X509RevocationMode.NoCheck,
+            },
+        };
 }

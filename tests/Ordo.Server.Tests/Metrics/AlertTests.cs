@@ -26,15 +26,31 @@ public sealed class AlertTests : IDisposable
     [Fact]
     public async Task Every_panel_of_the_dashboard_asks_what_Prometheus_understands()
     {
-        var board = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(_deploy, "grafana.json"), TestContext.Current.CancellationToken))!;
-        var questions = board["panels"]!.AsArray().SelectMany(panel => panel!["targets"]!.AsArray()).Select(target => (string)target!["expr"]!).ToList();
+        var board = JsonNode.Parse(
+            await File.ReadAllTextAsync(Path.Combine(_deploy, "grafana.json"), TestContext.Current.CancellationToken)
+        )!;
+        var questions = board["panels"]!
+            .AsArray()
+            .SelectMany(panel => panel!["targets"]!.AsArray())
+            .Select(target => (string)target!["expr"]!)
+            .ToList();
         Assert.InRange(questions.Count, 15, 100);
-        var rules = questions.Select((question, at) => new JsonObject
+        var rules = questions.Select(
+            (question, at) =>
+                new JsonObject
+                {
+                    ["record"] = $"question_{at}",
+                    ["expr"] = question
+                        .Replace("$__rate_interval", "1m", StringComparison.Ordinal)
+                        .Replace("$job", "ordo", StringComparison.Ordinal),
+                }
+        );
+        var file = new JsonObject
         {
-            ["record"] = $"question_{at}",
-            ["expr"] = question.Replace("$__rate_interval", "1m", StringComparison.Ordinal).Replace("$job", "ordo", StringComparison.Ordinal),
-        });
-        var file = new JsonObject { ["groups"] = new JsonArray(new JsonObject { ["name"] = "dashboard", ["rules"] = new JsonArray([.. rules]) }) };
+            ["groups"] = new JsonArray(
+                new JsonObject { ["name"] = "dashboard", ["rules"] = new JsonArray([.. rules]) }
+            ),
+        };
         await File.WriteAllTextAsync(_folder["rules.json"], file.ToJsonString(), TestContext.Current.CancellationToken); // JSON is YAML.
         var ran = await RunningProgram.RunAsync(_folder.Path, Promtool, ["check", "rules", "rules.json"]);
         Assert.True(ran.ExitCode == 0, string.Join('\n', [.. ran.Output, .. ran.Errors]));

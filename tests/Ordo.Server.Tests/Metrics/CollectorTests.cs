@@ -22,7 +22,11 @@ public sealed class CollectorTests : IAsyncLifetime
     public CollectorTests()
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, _port, listen => listen.Protocols = HttpProtocols.Http2));
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel =>
+                kestrel.Listen(IPAddress.Loopback, _port, listen => listen.Protocols = HttpProtocols.Http2)
+            );
         _collector = builder.Build();
         _collector.Run(TakeAsync);
     }
@@ -34,7 +38,10 @@ public sealed class CollectorTests : IAsyncLifetime
     [Fact]
     public async Task A_collector_gets_the_metrics_of_the_member_and_the_traces_of_its_requests()
     {
-        await using var cluster = new Cluster(1) { With = options => options with { Otlp = $"http://127.0.0.1:{_port}" } };
+        await using var cluster = new Cluster(1)
+        {
+            With = options => options with { Otlp = $"http://127.0.0.1:{_port}" },
+        };
         await using (TraceExport.Start(cluster.OptionsOf(1)))
         {
             await cluster.StartAsync(1);
@@ -47,11 +54,20 @@ public sealed class CollectorTests : IAsyncLifetime
         await ExpectAsync(Traces, "ordo.flush", "POST /v1/sequences/{name}/next", address);
     }
 
-    private Task ExpectAsync(string path, params string[] parts) => Until.TrueAsync(
-        () => $"{path} with {string.Join(", ", parts)} among {_received.Count} messages",
-        () => Task.FromResult(_received.Any(message => message.Path == path && parts.All(part => message.Text.Contains(part, StringComparison.Ordinal)))));
+    private Task ExpectAsync(string path, params string[] parts) =>
+        Until.TrueAsync(
+            () => $"{path} with {string.Join(", ", parts)} among {_received.Count} messages",
+            () =>
+                Task.FromResult(
+                    _received.Any(message =>
+                        message.Path == path && parts.All(part => message.Text.Contains(part, StringComparison.Ordinal))
+                    )
+                )
+        );
 
-    /// <summary>Takes any call of gRPC, whose texts stand in it as they are, and answers with an empty message.</summary>
+    /// <summary>
+    /// Takes any call of gRPC, whose texts stand in it as they are, and answers with an empty message.
+    /// </summary>
     private async Task TakeAsync(HttpContext context)
     {
         using var body = new MemoryStream();

@@ -20,7 +20,8 @@ public sealed class TraceTests : IAsyncLifetime
         _listener = new ActivityListener
         {
             ShouldListenTo = source => source.Name is "Ordo" or "Microsoft.AspNetCore" or OrdoClientTelemetry.Name,
-            Sample = (ref options) => options.Parent.TraceId == _id ? ActivitySamplingResult.AllDataAndRecorded : ActivitySamplingResult.None, // Other tests run beside.
+            Sample = (ref options) =>
+                options.Parent.TraceId == _id ? ActivitySamplingResult.AllDataAndRecorded : ActivitySamplingResult.None, // Other tests run beside.
             ActivityStopped = _spans.Enqueue,
         };
         ActivitySource.AddActivityListener(_listener);
@@ -45,7 +46,9 @@ public sealed class TraceTests : IAsyncLifetime
     [InlineData(3)]
     public async Task The_client_library_brings_its_trace_to_the_member_that_it_asks(int member)
     {
-        await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = [$"http://127.0.0.1:{_cluster.Members[member - 1].ApiPort}"] });
+        await using var client = new OrdoClient(
+            new OrdoClientOptions { Endpoints = [$"http://127.0.0.1:{_cluster.Members[member - 1].ApiPort}"] }
+        );
         _trace.Start();
         await client.Sequence("traced").NextAsync(cancellationToken: TestContext.Current.CancellationToken);
         _trace.Stop();
@@ -63,14 +66,23 @@ public sealed class TraceTests : IAsyncLifetime
         await _cluster.Api(2).PostAsync("/v1/sequences/traced/next", ("traceparent", traceParent));
         var command = Assert.Single(_spans, span => span is { OperationName: "ordo.next" });
         ExpectParts(command);
-        await Until.TrueAsync("the request has ended, which it does after its answer", () => _spans.Any(span => span.SpanId == command.ParentSpanId));
-        Assert.Single(_spans, span => span.SpanId == command.ParentSpanId && span.Kind == ActivityKind.Server && span.ParentSpanId == _trace.SpanId);
+        await Until.TrueAsync("the request has ended, which it does after its answer", () =>
+            _spans.Any(span => span.SpanId == command.ParentSpanId)
+        );
+        Assert.Single(_spans, span =>
+            span.SpanId == command.ParentSpanId
+            && span.Kind == ActivityKind.Server
+            && span.ParentSpanId == _trace.SpanId
+        );
     }
 
     /// <remarks>The library may open its session in the same trace, which is another command.</remarks>
     private void ExpectParts(Activity command)
     {
-        var parts = _spans.Where(span => span.ParentSpanId == command.SpanId).OrderBy(span => span.StartTimeUtc).ToList();
+        var parts = _spans
+            .Where(span => span.ParentSpanId == command.SpanId)
+            .OrderBy(span => span.StartTimeUtc)
+            .ToList();
         Assert.Equal(["ordo.queue", "ordo.order", "ordo.apply"], parts.Select(span => span.OperationName));
         var flushes = _spans.Where(span => span.ParentSpanId == parts[1].SpanId).ToList();
         Assert.NotEmpty(flushes);
@@ -78,8 +90,16 @@ public sealed class TraceTests : IAsyncLifetime
         Assert.All([command, .. parts, .. flushes], span =>
         {
             Assert.Equal(_id, span.TraceId);
-            Assert.InRange(span.StartTimeUtc, command.StartTimeUtc.AddTicks(-10), command.StartTimeUtc + command.Duration);
-            Assert.InRange(span.StartTimeUtc + span.Duration, command.StartTimeUtc, command.StartTimeUtc + command.Duration + TimeSpan.FromTicks(10));
+            Assert.InRange(
+                span.StartTimeUtc,
+                command.StartTimeUtc.AddTicks(-10),
+                command.StartTimeUtc + command.Duration
+            );
+            Assert.InRange(
+                span.StartTimeUtc + span.Duration,
+                command.StartTimeUtc,
+                command.StartTimeUtc + command.Duration + TimeSpan.FromTicks(10)
+            );
         });
     }
 }

@@ -33,11 +33,20 @@ public sealed class BackupTests
     {
         var disk = new MemoryDisk();
         var backup = BackupFile.Read(new MemoryStream(Backup(out _))).State;
-        var roster = RestoredCluster.Begin(backup, new MemberId(1), [2, 3], isSecure: true, [new ReleaseCommand("a", Above: 41)], DateTimeOffset.UnixEpoch);
+        var roster = RestoredCluster.Begin(
+            backup,
+            new MemberId(1),
+            [2, 3],
+            isSecure: true,
+            [new ReleaseCommand("a", Above: 41)],
+            DateTimeOffset.UnixEpoch
+        );
         var cluster = roster.Cluster;
         MemberDirectory.Restore(disk, "there", new MemberId(1), roster, backup);
         Assert.NotEqual(Cluster, cluster);
-        Assert.Throws<MemberInvariantException>(() => MemberDirectory.Restore(disk, "there", new MemberId(1), roster, backup));
+        Assert.Throws<MemberInvariantException>(() =>
+            MemberDirectory.Restore(disk, "there", new MemberId(1), roster, backup)
+        );
 
         using var directory = MemberDirectory.Open(disk, "there", new MemberId(1));
         using var storage = directory.OpenStorage(new WalOptions());
@@ -46,14 +55,27 @@ public sealed class BackupTests
         Assert.Equal(41, sequence.Last);
         Assert.NotNull(state.Sequences.BackupMs);
         Assert.True(directory.Identity.Roster!.IsSecure);
-        Assert.Equal((cluster, 3, 2), (directory.Identity.Roster!.Cluster, directory.Identity.Roster.Seats.Count, directory.Identity.Roster.Seats.Count(seat => seat.IsAwaited)));
+        Assert.Equal(
+            (cluster, 3, 2),
+            (
+                directory.Identity.Roster!.Cluster,
+                directory.Identity.Roster.Seats.Count,
+                directory.Identity.Roster.Seats.Count(seat => seat.IsAwaited)
+            )
+        );
     }
 
     private static byte[] Backup(out OrdoState state)
     {
         state = new OrdoState();
         var command = new ByteWriter();
-        CommandCodec.Encode(command, new Origin(new MemberId(1), 1, 1), 1, session: null, new CreateSequenceCommand("a"));
+        CommandCodec.Encode(
+            command,
+            new Origin(new MemberId(1), 1, 1),
+            1,
+            session: null,
+            new CreateSequenceCommand("a")
+        );
         state.Apply(command.Written);
         var backup = new ByteWriter();
         BackupFile.Write(Cluster, state.Capture(), backup.Raw);

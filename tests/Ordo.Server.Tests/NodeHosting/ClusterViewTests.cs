@@ -16,7 +16,19 @@ public sealed class ClusterViewTests
 
     [Fact]
     public void Who_led_when_it_last_told_leads_no_more_once_that_is_known() =>
-        Assert.Equal(["follower", "follower", "unreachable"], RolesIn(MemberId.None, new() { [Two] = (new MemberStatus(OrderRole.Leader, new LogIndex(7), default, default, default), new Instant(2)) }));
+        Assert.Equal(
+            ["follower", "follower", "unreachable"],
+            RolesIn(
+                MemberId.None,
+                new()
+                {
+                    [Two] = (
+                        new MemberStatus(OrderRole.Leader, new LogIndex(7), default, default, default),
+                        new Instant(2)
+                    ),
+                }
+            )
+        );
 
     private static IEnumerable<string> RolesIn(MemberId leader, Dictionary<MemberId, (MemberStatus, Instant)> others)
     {
@@ -41,9 +53,17 @@ public sealed class ClusterViewTests
             IdsGiven = 0,
             DiskHasRoom = true,
             Others = others,
-            Roster = Roster.Formed(Guid.NewGuid(), Enumerable.Range(1, 3).ToDictionary(id => new MemberId(id), _ => Guid.NewGuid())),
+            Roster = Roster.Formed(
+                Guid.NewGuid(),
+                Enumerable.Range(1, 3).ToDictionary(id => new MemberId(id), _ => Guid.NewGuid())
+            ),
         };
-        var configured = Enumerable.Range(1, 3).Select(id => new ConfiguredMember(id, new DnsEndPoint("x", id), $"x:{id}")).ToList();
-        return ClusterView.Of(view.Roster, configured, _ => null, view, silent: new Instant(1)).Members.Select(member => member.Role);
+        var configured = Enumerable
+            .Range(1, 3)
+            .Select(id => new ConfiguredMember(id, new DnsEndPoint("x", id), $"x:{id}"))
+            .ToList();
+        return ClusterView
+            .Of(view.Roster, configured, _ => null, view, silent: new Instant(1))
+            .Members.Select(member => member.Role);
     }
 }

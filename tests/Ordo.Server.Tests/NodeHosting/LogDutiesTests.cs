@@ -72,9 +72,7 @@ public sealed class LogDutiesTests
 
     private TimeSpan StepToRest()
     {
-        while (_duties.Step() != LogStep.Rest)
-        {
-        }
+        while (_duties.Step() != LogStep.Rest) { }
 
         return _duties.Rest;
     }

@@ -72,7 +72,11 @@ public sealed class MemberDirectoryTests
             Assert.Throws<DirectoryLockedException>(() => MemberDirectory.Open(disk, "data", Self));
         }
 
-        Assert.Contains("--member 1", Assert.Throws<MemberInvariantException>(() => MemberDirectory.Open(disk, "data", new MemberId(2))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "--member 1",
+            Assert.Throws<MemberInvariantException>(() => MemberDirectory.Open(disk, "data", new MemberId(2))).Message,
+            StringComparison.Ordinal
+        );
         MemberDirectory.Open(disk, "data", Self).Dispose();
     }
 }

@@ -27,12 +27,17 @@ public sealed class MemberHostTests : IDisposable
         var read = host.ReadAsync(_ => true, local: false, LongDeadline);
         await host.ReadAsync(_ => true, local: true, LongDeadline); // By now both were turned.
         await host.StopAsync();
-        Assert.Equal(FailureKind.NotDone, (await command.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken)).Failure!.Value.Kind);
+        Assert.Equal(
+            FailureKind.NotDone,
+            (await command.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken)).Failure!.Value.Kind
+        );
         Assert.NotNull((await read.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken)).Failure);
         Assert.Null(await host.Ended);
     }
 
-    /// <summary>One command is on its way to the disk, another one was not looked at yet, when the disk fails.</summary>
+    /// <summary>
+    /// One command is on its way to the disk, another one was not looked at yet, when the disk fails.
+    /// </summary>
     [Fact]
     public async Task Commands_before_and_behind_a_failure_of_the_disk_get_an_answer()
     {
@@ -59,15 +64,26 @@ public sealed class MemberHostTests : IDisposable
                 return true;
             },
             local: true,
-            LongDeadline);
+            LongDeadline
+        );
         await turning.Task.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
         var behind = host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline);
         fail.Set();
-        Assert.Contains("The disk is gone.", await host.Ended.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        Assert.Contains(
+            "The disk is gone.",
+            await host.Ended.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken),
+            StringComparison.Ordinal
+        );
         goOn.Set();
 
-        Assert.Equal(FailureKind.Unknown, (await under.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken)).Failure!.Value.Kind);
-        Assert.Equal(FailureKind.NotDone, (await behind.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken)).Failure!.Value.Kind);
+        Assert.Equal(
+            FailureKind.Unknown,
+            (await under.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken)).Failure!.Value.Kind
+        );
+        Assert.Equal(
+            FailureKind.NotDone,
+            (await behind.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken)).Failure!.Value.Kind
+        );
         Assert.True((await holding).Value);
         var late = await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline);
         Assert.Contains("stopping", late.Failure!.Value.Reason, StringComparison.Ordinal);
@@ -77,7 +93,9 @@ public sealed class MemberHostTests : IDisposable
     public async Task A_command_that_breaks_a_rule_is_its_callers_mistake_and_the_member_goes_on()
     {
         await using var host = Start(members: 1);
-        await Assert.ThrowsAsync<ArgumentException>(() => host.SubmitAsync(new NextCommand("a", Count: -1), session: null, LongDeadline));
+        await Assert.ThrowsAsync<ArgumentException>(() =>
+            host.SubmitAsync(new NextCommand("a", Count: -1), session: null, LongDeadline)
+        );
         Assert.Equal(1, (await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline)).Result.First);
     }
 
@@ -101,7 +119,11 @@ public sealed class MemberHostTests : IDisposable
         ((IPeerHost)host).Take(hello);
         Assert.Equal(2, Refusals().Count);
         var own = MemberDirectoryOf(host);
-        Assert.Null(((IPeerHost)host).Take(new Hello(new MemberId(2), new MemberId(1), own.Roster![2]!.Mark, own.Roster, default(Incarnation))));
+        Assert.Null(
+            ((IPeerHost)host).Take(
+                new Hello(new MemberId(2), new MemberId(1), own.Roster![2]!.Mark, own.Roster, default(Incarnation))
+            )
+        );
         Assert.Null(host.LastRefusal);
     }
 
@@ -111,7 +133,10 @@ public sealed class MemberHostTests : IDisposable
         await using var host = Start(members: 1);
         var old = new Hello(new MemberId(2), new MemberId(1), Guid.NewGuid(), Roster: null, Level: FeatureLevel.First);
         Assert.DoesNotContain("Update it.", ((IPeerHost)host).Take(old), StringComparison.Ordinal);
-        Assert.Equal(CommandStatus.Ok, (await host.SubmitAsync(new SetTopicCommand("news", default), session: null, LongDeadline)).Result.Status);
+        Assert.Equal(
+            CommandStatus.Ok,
+            (await host.SubmitAsync(new SetTopicCommand("news", default), session: null, LongDeadline)).Result.Status
+        );
         Assert.EndsWith("Update it.", ((IPeerHost)host).Take(old), StringComparison.Ordinal);
     }
 
@@ -127,7 +152,9 @@ public sealed class MemberHostTests : IDisposable
 
         await using (var host = StartAgain(members: 3))
         {
-            acknowledged = Assert.IsType<Incarnation>(MemberDirectory.Open(_disk.Copy(), "data", new MemberId(1)).Identity.Starts[^1]);
+            acknowledged = Assert.IsType<Incarnation>(
+                MemberDirectory.Open(_disk.Copy(), "data", new MemberId(1)).Identity.Starts[^1]
+            );
         }
 
         copy.Kill();
@@ -136,7 +163,11 @@ public sealed class MemberHostTests : IDisposable
             var waits = host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline);
             Assert.NotNull(((IPeerHost)host).Take(HelloOf(host, acknowledged)));
             Assert.Equal(FailureKind.NotDone, (await waits).Failure!.Value.Kind);
-            Assert.Contains("older copy", (await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline)).Failure!.Value.Reason, StringComparison.Ordinal);
+            Assert.Contains(
+                "older copy",
+                (await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline)).Failure!.Value.Reason,
+                StringComparison.Ordinal
+            );
             Assert.Contains("older copy", Assert.Single(_lines.From(LogLevel.Error)), StringComparison.Ordinal);
             Assert.Equal(FormationState.OldCopy, host.FormationState);
             Assert.False(host.Ended.IsCompleted);
@@ -145,7 +176,11 @@ public sealed class MemberHostTests : IDisposable
         await using (var host = new MemberHost(Options(3), _lines, copy, _time))
         {
             host.Start();
-            Assert.Contains("older copy", (await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline)).Failure!.Value.Reason, StringComparison.Ordinal);
+            Assert.Contains(
+                "older copy",
+                (await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline)).Failure!.Value.Reason,
+                StringComparison.Ordinal
+            );
         }
 
         await using var newest = StartAgain(members: 3);
@@ -161,16 +196,35 @@ public sealed class MemberHostTests : IDisposable
         var before = ((IPeerHost)host).HelloTo(new MemberId(2));
         Assert.True(before.IsDamaged);
         Assert.NotNull(((IPeerHost)host).Take(HelloOf(host, default)));
-        Assert.Contains("is damaged at offset 64", (await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline)).Failure!.Value.Reason, StringComparison.Ordinal);
+        Assert.Contains(
+            "is damaged at offset 64",
+            (await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline)).Failure!.Value.Reason,
+            StringComparison.Ordinal
+        );
         Assert.Contains("wal-0000000000000001.log", _disk.List());
 
-        var awaited = before.Roster!.With(before.Roster[1]! with { Id = new MemberId(1, Life: 1), Mark = Guid.Empty, Votes = false });
+        var awaited = before.Roster!.With(
+            before.Roster[1]! with
+            {
+                Id = new MemberId(1, Life: 1),
+                Mark = Guid.Empty,
+                Votes = false,
+            }
+        );
         ((IPeerHost)host).Take(HelloOf(host, default) with { Roster = awaited });
         await _lines.WaitForAsync(LogLevel.Warning, "the member begins anew");
         var anew = ((IPeerHost)host).HelloTo(new MemberId(2));
         Assert.Equal((null, false, false), (anew.Roster, anew.IsDamaged, anew.Mark == before.Mark));
 
-        ((IPeerHost)host).Take(new Hello(new MemberId(2), new MemberId(1), awaited[2]!.Mark, awaited.With(awaited[1]! with { Mark = anew.Mark }), default(Incarnation)));
+        ((IPeerHost)host).Take(
+            new Hello(
+                new MemberId(2),
+                new MemberId(1),
+                awaited[2]!.Mark,
+                awaited.With(awaited[1]! with { Mark = anew.Mark }),
+                default(Incarnation)
+            )
+        );
         await _lines.WaitForAsync(LogLevel.Information, "Member 1 has joined cluster");
         Assert.Equal(FormationState.Formed, host.FormationState);
     }
@@ -182,7 +236,11 @@ public sealed class MemberHostTests : IDisposable
         _disk.FlipBits("wal-0000000000000001.log", 100, 1);
         await using var host = new MemberHost(Options(1), _lines, _disk, _time);
         host.Start();
-        Assert.Contains("is damaged at offset 64", await host.Ended.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        Assert.Contains(
+            "is damaged at offset 64",
+            await host.Ended.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken),
+            StringComparison.Ordinal
+        );
         Assert.Contains("wal-0000000000000001.log", _disk.List());
     }
 
@@ -201,7 +259,10 @@ public sealed class MemberHostTests : IDisposable
         var under = host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline);
         await hangs.Task.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
         await host.DisposeAsync().AsTask().WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
-        Assert.Equal(FailureKind.Unknown, (await under.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken)).Failure!.Value.Kind);
+        Assert.Equal(
+            FailureKind.Unknown,
+            (await under.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken)).Failure!.Value.Kind
+        );
         Assert.Throws<DirectoryLockedException>(() => StorageLock.Take(_disk));
 
         answers.Set();
@@ -236,7 +297,8 @@ public sealed class MemberHostTests : IDisposable
                 return true;
             },
             local: true,
-            LongDeadline);
+            LongDeadline
+        );
         await turning.Task.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
 
         var callers = new Counting[] { new(), new(), new() };
@@ -248,7 +310,11 @@ public sealed class MemberHostTests : IDisposable
         Assert.Null(host.TrySubmit(callers[2], new NextCommand("a"), session: null, LongDeadline));
         goOn.Set();
         Assert.True((await holding).Value);
-        Assert.Contains("Two leaders", await host.Ended.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        Assert.Contains(
+            "Two leaders",
+            await host.Ended.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken),
+            StringComparison.Ordinal
+        );
         await host.StopAsync();
         Assert.Equal([1, 1, 1], callers.Select(caller => caller.Told));
     }
@@ -260,7 +326,10 @@ public sealed class MemberHostTests : IDisposable
         _disk.CapacityBytes = 0;
         await using var host = new MemberHost(Options(1), _lines, _disk, _time);
         host.Start();
-        Assert.Equal(FailureKind.NotDone, (await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline)).Failure!.Value.Kind);
+        Assert.Equal(
+            FailureKind.NotDone,
+            (await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline)).Failure!.Value.Kind
+        );
         _disk.CapacityBytes = long.MaxValue;
         await host.Running.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
         Assert.Equal(1, (await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline)).Result.First);
@@ -292,7 +361,9 @@ public sealed class MemberHostTests : IDisposable
 
         await using var forming = new MemberHost(Options(3) with { Bootstrap = true }, _lines, new MemoryDisk(), _time);
         forming.Start();
-        Assert.NotNull(((IPeerHost)forming).Take(new Hello(new MemberId(2), new MemberId(1), Guid.NewGuid(), Roster: null)));
+        Assert.NotNull(
+            ((IPeerHost)forming).Take(new Hello(new MemberId(2), new MemberId(1), Guid.NewGuid(), Roster: null))
+        );
         Assert.Single(_lines.From(LogLevel.Warning));
         Assert.Null(forming.LastRefusal);
     }
@@ -318,7 +389,11 @@ public sealed class MemberHostTests : IDisposable
     }
 
     private static IReadOnlyList<DirectoryIdentity> Formed(int members) =>
-        Formation.FormAtOnce(Guid.NewGuid(), [.. Enumerable.Range(1, members).Select(id => new MemberId(id))], Guid.NewGuid);
+        Formation.FormAtOnce(
+            Guid.NewGuid(),
+            [.. Enumerable.Range(1, members).Select(id => new MemberId(id))],
+            Guid.NewGuid
+        );
 
     /// <summary>What member 2 greets with when it remembers a start of this member.</summary>
     private static Hello HelloOf(MemberHost host, Incarnation remembered)
@@ -334,12 +409,18 @@ public sealed class MemberHostTests : IDisposable
     }
 
     /// <summary>Options of member 1; nobody listens at the addresses of the others.</summary>
-    private static MemberHostOptions Options(int members) => new()
-    {
-        Self = 1,
-        Members = [.. Enumerable.Range(1, members).Select(id => new ConfiguredMember(id, new DnsEndPoint("127.0.0.1", 1), $"127.0.0.1:{id}"))],
-        DataDirectory = "data",
-    };
+    private static MemberHostOptions Options(int members) =>
+        new()
+        {
+            Self = 1,
+            Members =
+            [
+                .. Enumerable
+                    .Range(1, members)
+                    .Select(id => new ConfiguredMember(id, new DnsEndPoint("127.0.0.1", 1), $"127.0.0.1:{id}")),
+            ],
+            DataDirectory = "data",
+        };
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 

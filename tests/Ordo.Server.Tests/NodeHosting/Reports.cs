@@ -20,7 +20,10 @@ internal sealed class Reports
 
     /// <summary>The next thing that is told; it must be of this kind.</summary>
     public async Task<T> NextAsync<T>()
-        where T : MemberInput => Assert.IsType<T>(await _inputs.Reader.ReadAsync().AsTask().WaitAsync(Limit, TestContext.Current.CancellationToken));
+        where T : MemberInput =>
+        Assert.IsType<T>(
+            await _inputs.Reader.ReadAsync().AsTask().WaitAsync(Limit, TestContext.Current.CancellationToken)
+        );
 
     /// <summary>Everything that was told and not taken yet.</summary>
     public IReadOnlyList<MemberInput> Rest()

@@ -30,7 +30,15 @@ public sealed class SnapshotWorkTests : IDisposable
         var last = Storages.FillSegments(_storage, 4);
         using (var log = new StorageThread(_storage, _metrics, "test", _ => { }, _failures.Add))
         {
-            var work = new SnapshotWork(_storage, log.ReleaseUpTo, _metrics, _reports.Take, _failures.Add, _lines, _stop.Token);
+            var work = new SnapshotWork(
+                _storage,
+                log.ReleaseUpTo,
+                _metrics,
+                _reports.Take,
+                _failures.Add,
+                _lines,
+                _stop.Token
+            );
             work.Take(Storages.Install(last));
             Assert.Equal(new LogIndex(last), (await _reports.NextAsync<SnapshotInstalledInput>()).Index);
             await work.Idle;
@@ -45,7 +53,10 @@ public sealed class SnapshotWorkTests : IDisposable
     {
         _disk.CapacityBytes = 0;
         _work.Take(Storages.Install(5));
-        Assert.Equal(new SnapshotNotInstalledInput(new LogIndex(5)), await _reports.NextAsync<SnapshotNotInstalledInput>());
+        Assert.Equal(
+            new SnapshotNotInstalledInput(new LogIndex(5)),
+            await _reports.NextAsync<SnapshotNotInstalledInput>()
+        );
         _disk.CapacityBytes = long.MaxValue;
         _work.Take(Storages.Install(5));
         await _reports.NextAsync<SnapshotInstalledInput>();

@@ -58,13 +58,16 @@ public sealed class StorageThreadTests
         {
             _disk.FailAllAfter(0);
             thread.Write(Storages.Record(1));
-            Assert.IsType<LogBrokenException>(await failed.Task.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken));
+            Assert.IsType<LogBrokenException>(
+                await failed.Task.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken)
+            );
         }
 
         Assert.Empty(_reports.Rest());
     }
 
-    private StorageThread Start(MemberStorage storage) => new(storage, new MemberMetrics(), "test", _reports.Take, _failures.Add);
+    private StorageThread Start(MemberStorage storage) =>
+        new(storage, new MemberMetrics(), "test", _reports.Take, _failures.Add);
 
     private static async Task LookedForRoomAsync(WatchedDisk disk)
     {

@@ -12,17 +12,39 @@ internal static class Storages
 
     private const int CommandBytes = 700;
 
-    private static readonly LogIdentity Identity = new(new Guid("11111111-2222-3333-4444-555555555555"), new MemberId(1));
+    private static readonly LogIdentity Identity = new(
+        new Guid("11111111-2222-3333-4444-555555555555"),
+        new MemberId(1)
+    );
 
     public static MemberStorage Open(IDisk disk) =>
-        MemberStorage.Open(disk, Identity, new WalOptions { SegmentBytes = SegmentBytes, MaxPayloadBytes = 1024, ReserveBytes = 256 }, random: 0);
+        MemberStorage.Open(
+            disk,
+            Identity,
+            new WalOptions
+            {
+                SegmentBytes = SegmentBytes,
+                MaxPayloadBytes = 1024,
+                ReserveBytes = 256,
+            },
+            random: 0
+        );
 
     /// <summary>A record with one entry.</summary>
-    public static LogRecord Record(long index) => new(
-        new PersistBatch(
-            index, new Term(1), MemberId.None, new LogIndex(index - 1), new Term(index > 1 ? 1 : 0),
-            new[] { new Entry(new LogIndex(index), new Term(1), EntryKind.Command, new byte[CommandBytes]) }, default),
-        Boot: 1, MemberNotes.None);
+    public static LogRecord Record(long index) =>
+        new(
+            new PersistBatch(
+                index,
+                new Term(1),
+                MemberId.None,
+                new LogIndex(index - 1),
+                new Term(index > 1 ? 1 : 0),
+                new[] { new Entry(new LogIndex(index), new Term(1), EntryKind.Command, new byte[CommandBytes]) },
+                default
+            ),
+            Boot: 1,
+            MemberNotes.None
+        );
 
     /// <summary>A snapshot of an empty state, as a leader sends it, in two parts.</summary>
     public static SnapshotPart[] Snapshot(long index)
@@ -30,7 +52,16 @@ internal static class Storages
         var image = new List<byte>();
         new OrdoState().Capture().Write(piece => image.AddRange(piece));
         var bytes = image.ToArray();
-        return [.. new[] { ..10, 10.. }.Select(range => new SnapshotPart(new LogIndex(index), new Term(1), range.Start.Value, bytes.Length, bytes[range]))];
+        return
+        [
+            .. new[] { ..10, 10.. }.Select(range => new SnapshotPart(
+                new LogIndex(index),
+                new Term(1),
+                range.Start.Value,
+                bytes.Length,
+                bytes[range]
+            )),
+        ];
     }
 
     /// <summary>What a turn wants done with a snapshot of the leader.</summary>

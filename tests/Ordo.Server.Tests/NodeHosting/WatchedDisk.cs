@@ -24,7 +24,8 @@ internal sealed class WatchedDisk(MemoryDisk disk) : IDisk
 
     public IDiskFile Create(string name) => new File(this, disk.Create(name));
 
-    public IDiskFile Open(string name, FileAccess access = FileAccess.ReadWrite) => new File(this, disk.Open(name, access));
+    public IDiskFile Open(string name, FileAccess access = FileAccess.ReadWrite) =>
+        new File(this, disk.Open(name, access));
 
     public void Rename(string from, string to) => disk.Rename(from, to);
 

@@ -16,7 +16,8 @@ public sealed class MemberPortTests
             from member in cluster.Members
             from version in new[] { HttpVersion.Version11, HttpVersion.Version20 }
             from turn in Enumerable.Range(0, 5)
-            select NextAsync(member.ApiPort, version));
+            select NextAsync(member.ApiPort, version)
+        );
         Assert.Equal(Enumerable.Range(1, 30), ids.Order());
     }
 
@@ -57,12 +58,13 @@ public sealed class MemberPortTests
         Assert.Contains("\nordo_connections_silent_total 0\n", figures, StringComparison.Ordinal);
     }
 
-    private static HttpClient Client(int port, Version version) => new()
-    {
-        BaseAddress = new Uri($"http://{IPAddress.Loopback}:{port}"),
-        DefaultRequestVersion = version,
-        DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
-    };
+    private static HttpClient Client(int port, Version version) =>
+        new()
+        {
+            BaseAddress = new Uri($"http://{IPAddress.Loopback}:{port}"),
+            DefaultRequestVersion = version,
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
 
     private static async Task<int> NextAsync(int port, Version version)
     {

@@ -14,9 +14,15 @@ public sealed class OpeningTests
         for (var split = 0; split < Preface.Length; split++)
         {
             Assert.Equal(SpokenProtocol.Unknown, Opening.Of(Pieces(Preface[..split])));
-            Assert.Equal(SpokenProtocol.Unknown, Opening.Of(Pieces(Preface[..(split / 2)], Preface[(split / 2)..split])));
+            Assert.Equal(
+                SpokenProtocol.Unknown,
+                Opening.Of(Pieces(Preface[..(split / 2)], Preface[(split / 2)..split]))
+            );
             Assert.Equal(SpokenProtocol.Http2, Opening.Of(Pieces(Preface[..split], Preface[split..])));
-            Assert.Equal(SpokenProtocol.Http2, Opening.Of(Pieces(Preface[..split], Preface[split..] + "more", "and more")));
+            Assert.Equal(
+                SpokenProtocol.Http2,
+                Opening.Of(Pieces(Preface[..split], Preface[split..] + "more", "and more"))
+            );
         }
     }
 
@@ -39,7 +45,8 @@ public sealed class OpeningTests
     [InlineData("D")]
     [InlineData("O")]
     [InlineData("C")]
-    public void A_request_is_told_by_its_first_two_bytes(string start) => Assert.Equal(SpokenProtocol.Http1, Opening.Of(Pieces(start)));
+    public void A_request_is_told_by_its_first_two_bytes(string start) =>
+        Assert.Equal(SpokenProtocol.Http1, Opening.Of(Pieces(start)));
 
     private static ReadOnlySequence<byte> Pieces(params string[] pieces)
     {

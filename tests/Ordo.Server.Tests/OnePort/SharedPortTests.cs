@@ -16,7 +16,11 @@ public sealed class SharedPortTests
         await using var port = await TestPort.StartAsync();
         using var one = port.Client(HttpVersion.Version11);
         using var two = port.Client(HttpVersion.Version20);
-        var answers = await Task.WhenAll(Enumerable.Range(0, 40).Select(turn => (turn % 2 == 0 ? one : two).GetStringAsync("/", TestContext.Current.CancellationToken)));
+        var answers = await Task.WhenAll(
+            Enumerable
+                .Range(0, 40)
+                .Select(turn => (turn % 2 == 0 ? one : two).GetStringAsync("/", TestContext.Current.CancellationToken))
+        );
         Assert.Equal(Enumerable.Range(0, 40).Select(turn => turn % 2 == 0 ? "HTTP/1.1" : "HTTP/2"), answers);
         Assert.Empty(port.Errors);
     }
@@ -189,7 +193,9 @@ public sealed class SharedPortTests
         GC.Collect();
         GC.WaitForPendingFinalizers();
         TaskScheduler.UnobservedTaskException -= Note;
-        Assert.DoesNotContain(unobserved, failure => failure.Contains(typeof(SharedPort).Namespace!, StringComparison.Ordinal));
+        Assert.DoesNotContain(unobserved, failure =>
+            failure.Contains(typeof(SharedPort).Namespace!, StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -199,8 +205,17 @@ public sealed class SharedPortTests
         using var client = port.Client(HttpVersion.Version20);
         var rest = new TaskCompletionSource();
         using var content = new Held(rest.Task);
-        using var request = new HttpRequestMessage(HttpMethod.Post, "/") { Content = content, Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
-        using var answer = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, TestContext.Current.CancellationToken);
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/")
+        {
+            Content = content,
+            Version = HttpVersion.Version20,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
+        using var answer = await client.SendAsync(
+            request,
+            HttpCompletionOption.ResponseHeadersRead,
+            TestContext.Current.CancellationToken
+        );
         var stopping = port.StopAsync();
         await port.RefusedAsync();
         Assert.False(stopping.IsCompleted);

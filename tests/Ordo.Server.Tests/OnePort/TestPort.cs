@@ -11,7 +11,9 @@ using Ordo.Server.OnePort;
 
 namespace Ordo.Server.Tests.OnePort;
 
-/// <summary>A server on a shared port that answers every request with the protocol it came in, and whose clock stands still.</summary>
+/// <summary>
+/// A server on a shared port that answers every request with the protocol it came in, and whose clock stands still.
+/// </summary>
 internal sealed class TestPort : ILoggerProvider, ILogger, IAsyncDisposable
 {
     private readonly ConcurrentQueue<string> _errors = new();
@@ -23,8 +25,21 @@ internal sealed class TestPort : ILoggerProvider, ILogger, IAsyncDisposable
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Logging.AddProvider(this);
         var loggers = new LoggerFactory([this]);
-        Limit = new ConnectionLimit("API", () => most, "", loggers.CreateLogger<ConnectionLimit>(), TimeProvider.System);
-        Waiting = new ConnectionLimit("API", () => waiting, "", loggers.CreateLogger<ConnectionLimit>(), TimeProvider.System, "silent connections");
+        Limit = new ConnectionLimit(
+            "API",
+            () => most,
+            "",
+            loggers.CreateLogger<ConnectionLimit>(),
+            TimeProvider.System
+        );
+        Waiting = new ConnectionLimit(
+            "API",
+            () => waiting,
+            "",
+            loggers.CreateLogger<ConnectionLimit>(),
+            TimeProvider.System,
+            "silent connections"
+        );
         Shared = new SharedPort(Limit, Waiting, Clock);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Shared.Listen(kestrel, Address, tls));
         SharedPort.AddTo(builder.Services);
@@ -45,23 +60,32 @@ internal sealed class TestPort : ILoggerProvider, ILogger, IAsyncDisposable
     /// <summary>What the server logged as an error.</summary>
     public IEnumerable<string> Errors => _errors;
 
-    public static Task<TestPort> StartAsync(int most = 100, int waiting = 100, TlsHandshakeCallbackOptions? tls = null) =>
-        StartAsync(IPAddress.Loopback, most, waiting, tls);
+    public static Task<TestPort> StartAsync(
+        int most = 100,
+        int waiting = 100,
+        TlsHandshakeCallbackOptions? tls = null
+    ) => StartAsync(IPAddress.Loopback, most, waiting, tls);
 
-    public static Task<TestPort> StartAsync(IPAddress address, int most = 100, int waiting = 100, TlsHandshakeCallbackOptions? tls = null) => TestSetup.RetryAsync(async () =>
-    {
-        var port = new TestPort(address, most, waiting, tls);
-        try
+    public static Task<TestPort> StartAsync(
+        IPAddress address,
+        int most = 100,
+        int waiting = 100,
+        TlsHandshakeCallbackOptions? tls = null
+    ) =>
+        TestSetup.RetryAsync(async () =>
         {
-            await port._app.StartAsync(TestContext.Current.CancellationToken);
-            return port;
-        }
-        catch (IOException failure) when (failure.InnerException is AddressInUseException)
-        {
-            await port.DisposeAsync();
-            throw new TestSetupException(failure.Message, failure);
-        }
-    });
+            var port = new TestPort(address, most, waiting, tls);
+            try
+            {
+                await port._app.StartAsync(TestContext.Current.CancellationToken);
+                return port;
+            }
+            catch (IOException failure) when (failure.InnerException is AddressInUseException)
+            {
+                await port.DisposeAsync();
+                throw new TestSetupException(failure.Message, failure);
+            }
+        });
 
     /// <summary>Completes when the port takes no more connections.</summary>
     public async Task RefusedAsync()
@@ -84,12 +108,13 @@ internal sealed class TestPort : ILoggerProvider, ILogger, IAsyncDisposable
     public Task<Wire> ConnectAsync() => Wire.ConnectAsync(Reached);
 
     /// <summary>A client that speaks one protocol, with connections of its own.</summary>
-    public HttpClient Client(Version version) => new()
-    {
-        BaseAddress = new Uri($"http://{Reached}"),
-        DefaultRequestVersion = version,
-        DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
-    };
+    public HttpClient Client(Version version) =>
+        new()
+        {
+            BaseAddress = new Uri($"http://{Reached}"),
+            DefaultRequestVersion = version,
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
 
     public ILogger CreateLogger(string categoryName) => this;
 
@@ -98,7 +123,13 @@ internal sealed class TestPort : ILoggerProvider, ILogger, IAsyncDisposable
 
     public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Error;
 
-    public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    public void Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    )
     {
         if (IsEnabled(logLevel))
         {
@@ -114,9 +145,13 @@ internal sealed class TestPort : ILoggerProvider, ILogger, IAsyncDisposable
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
     /// <summary>The address as a client dials it.</summary>
-    private IPEndPoint Reached => new(
-        Address.Address.Equals(IPAddress.Any) ? IPAddress.Loopback : Address.Address.Equals(IPAddress.IPv6Any) ? IPAddress.IPv6Loopback : Address.Address,
-        Address.Port);
+    private IPEndPoint Reached =>
+        new(
+            Address.Address.Equals(IPAddress.Any) ? IPAddress.Loopback
+                : Address.Address.Equals(IPAddress.IPv6Any) ? IPAddress.IPv6Loopback
+                : Address.Address,
+            Address.Port
+        );
 
     /// <summary>Answers with the protocol; what is posted is sent back piece by piece.</summary>
     private static async Task AnswerAsync(HttpContext context)

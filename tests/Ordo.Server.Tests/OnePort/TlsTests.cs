@@ -22,9 +22,21 @@ public sealed class TlsTests : IDisposable
         await using var port = await StartAsync();
         using var client = new HttpClient(new SocketsHttpHandler { SslOptions = Trusting() });
         var answers = new List<string>();
-        foreach (var version in new[] { HttpVersion.Version11, HttpVersion.Version20, HttpVersion.Version11, HttpVersion.Version20 })
+        foreach (
+            var version in new[]
+            {
+                HttpVersion.Version11,
+                HttpVersion.Version20,
+                HttpVersion.Version11,
+                HttpVersion.Version20,
+            }
+        )
         {
-            using var request = new HttpRequestMessage(HttpMethod.Get, $"https://{port.Address}/") { Version = version, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
+            using var request = new HttpRequestMessage(HttpMethod.Get, $"https://{port.Address}/")
+            {
+                Version = version,
+                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            };
             using var answer = await client.SendAsync(request, Token);
             answers.Add(await answer.Content.ReadAsStringAsync(Token));
         }
@@ -43,7 +55,8 @@ public sealed class TlsTests : IDisposable
         await using var port = await StartAsync();
         using var stream = await ConnectAsync(port);
         var options = Trusting();
-        options.ApplicationProtocols = offered.Length == 0 ? null : [.. offered.Select(name => new SslApplicationProtocol(name))];
+        options.ApplicationProtocols =
+            offered.Length == 0 ? null : [.. offered.Select(name => new SslApplicationProtocol(name))];
         await stream.AuthenticateAsClientAsync(options, Token);
         Assert.Equal(chosen, stream.NegotiatedApplicationProtocol.ToString());
     }
@@ -84,15 +97,19 @@ public sealed class TlsTests : IDisposable
         Assert.Equal(1, port.Limit.Refused);
     }
 
-    private static SslClientAuthenticationOptions Trusting() => new()
-    {
-        TargetHost = "localhost",
-        RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate?.Subject == "CN=localhost",
-    };
+    private static SslClientAuthenticationOptions Trusting() =>
+        new()
+        {
+            TargetHost = "localhost",
+            RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate?.Subject == "CN=localhost",
+        };
 
     private static async Task<SslStream> ConnectAsync(TestPort port)
     {
-        var socket = new System.Net.Sockets.Socket(System.Net.Sockets.SocketType.Stream, System.Net.Sockets.ProtocolType.Tcp);
+        var socket = new System.Net.Sockets.Socket(
+            System.Net.Sockets.SocketType.Stream,
+            System.Net.Sockets.ProtocolType.Tcp
+        );
         await socket.ConnectAsync(port.Address, Token);
         return new SslStream(new System.Net.Sockets.NetworkStream(socket, ownsSocket: true));
     }
@@ -104,5 +121,13 @@ public sealed class TlsTests : IDisposable
         return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
     }
 
-    private Task<TestPort> StartAsync(int most = 100) => TestPort.StartAsync(most, tls: new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(new SslServerAuthenticationOptions { ServerCertificate = _certificate }) });
+    private Task<TestPort> StartAsync(int most = 100) =>
+        TestPort.StartAsync(
+            most,
+            tls: new TlsHandshakeCallbackOptions
+            {
+                OnConnection = _ =>
+                    ValueTask.FromResult(new SslServerAuthenticationOptions { ServerCertificate = _certificate }),
+            }
+        );
 }

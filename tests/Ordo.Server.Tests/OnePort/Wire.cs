@@ -23,7 +23,8 @@ internal sealed class Wire : IDisposable
         return new Wire(socket);
     }
 
-    public async Task SendAsync(string bytes) => await _socket.SendAsync(Encoding.Latin1.GetBytes(bytes), TestContext.Current.CancellationToken);
+    public async Task SendAsync(string bytes) =>
+        await _socket.SendAsync(Encoding.Latin1.GetBytes(bytes), TestContext.Current.CancellationToken);
 
     public async Task SendByteByByteAsync(string bytes)
     {
@@ -44,7 +45,12 @@ internal sealed class Wire : IDisposable
     {
         var received = new byte[count];
         var length = 0;
-        while (length < count && await _socket.ReceiveAsync(received.AsMemory(length), TestContext.Current.CancellationToken) is > 0 and var more)
+        while (
+            length < count
+            && await _socket.ReceiveAsync(received.AsMemory(length), TestContext.Current.CancellationToken)
+                is > 0
+                    and var more
+        )
         {
             length += more;
         }

@@ -13,7 +13,9 @@ public sealed class OpenApiTests(OneMember member) : IClassFixture<OneMember>
     public async Task Every_route_of_the_API_is_described_and_no_other()
     {
         var paths = (await _api.GetAsync("/openapi/v1.json")).Json["paths"]!.AsObject();
-        var described = paths.SelectMany(path => path.Value!.AsObject().Select(operation => $"{operation.Key} {path.Key}"));
+        var described = paths.SelectMany(path =>
+            path.Value!.AsObject().Select(operation => $"{operation.Key} {path.Key}")
+        );
         Assert.Equal(Routes().Order(StringComparer.Ordinal), described.Order(StringComparer.Ordinal));
     }
 
@@ -30,25 +32,53 @@ public sealed class OpenApiTests(OneMember member) : IClassFixture<OneMember>
                 names.Add((string)operation!["operationId"]!);
                 Assert.NotEmpty((string)operation["summary"]!);
                 Assert.Equal(TagOf(path), (string?)Assert.Single(operation["tags"]!.AsArray()));
-                Assert.True(operation["responses"]!["400"] is not null == (path.StartsWith("/v1/", StringComparison.Ordinal) && path != "/v1/cluster"), path); // The cluster answers always.
+                Assert.True(
+                    operation["responses"]!["400"] is not null
+                        == (path.StartsWith("/v1/", StringComparison.Ordinal) && path != "/v1/cluster"),
+                    path
+                ); // The cluster answers always.
                 Assert.Contains(operation["responses"]!.AsObject(), response => response.Key.StartsWith('2'));
-                var inPath = operation["parameters"]?.AsArray().Where(parameter => (string?)parameter!["in"] == "path").Select(parameter => $"{{{parameter!["name"]}}}") ?? [];
-                Assert.Equal(path.Count(c => c == '{'), inPath.Count(name => path.Contains(name, StringComparison.Ordinal)));
+                var inPath = operation["parameters"]
+                    ?.AsArray()
+                    .Where(parameter => (string?)parameter!["in"] == "path")
+                    .Select(parameter => $"{{{parameter!["name"]}}}")
+                    ?? [];
+                Assert.Equal(
+                    path.Count(c => c == '{'),
+                    inPath.Count(name => path.Contains(name, StringComparison.Ordinal))
+                );
             }
         }
 
         Assert.Equal(names.Count, names.Distinct(StringComparer.Ordinal).Count());
         Assert.Equal(
             ["access", "cluster", "health", "metrics", "sequences", "sessions", "topics"],
-            answer.Json["tags"]!.AsArray().Select(tag => (string)tag!["name"]!).Order(StringComparer.Ordinal));
+            answer.Json["tags"]!.AsArray().Select(tag => (string)tag!["name"]!).Order(StringComparer.Ordinal)
+        );
     }
 
     /// <summary>The first word of a path behind its version is what it is about.</summary>
-    private static string TagOf(string path) => path.Split('/') is [_, "v1", var first, ..] ? first : path.Split('/')[1];
+    private static string TagOf(string path) =>
+        path.Split('/') is [_, "v1", var first, ..] ? first : path.Split('/')[1];
 
-    private IEnumerable<string> Routes() => member.Services.GetRequiredService<EndpointDataSource>().Endpoints
-        .OfType<RouteEndpoint>()
-        .Select(route => (Path: route.RoutePattern.RawText!, Methods: route.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods ?? []))
-        .Where(route => route.Path.StartsWith("/v1/", StringComparison.Ordinal) || route.Path.StartsWith("/health/", StringComparison.Ordinal) || route.Path == "/metrics")
-        .SelectMany(route => route.Methods.Select(method => $"{method.ToLowerInvariant()} {route.Path.Replace("**", "", StringComparison.Ordinal)}"));
+    private IEnumerable<string> Routes() =>
+        member
+            .Services.GetRequiredService<EndpointDataSource>()
+            .Endpoints.OfType<RouteEndpoint>()
+            .Select(route =>
+                (
+                    Path: route.RoutePattern.RawText!,
+                    Methods: route.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods ?? []
+                )
+            )
+            .Where(route =>
+                route.Path.StartsWith("/v1/", StringComparison.Ordinal)
+                || route.Path.StartsWith("/health/", StringComparison.Ordinal)
+                || route.Path == "/metrics"
+            )
+            .SelectMany(route =>
+                route.Methods.Select(method =>
+                    $"{method.ToLowerInvariant()} {route.Path.Replace("**", "", StringComparison.Ordinal)}"
+                )
+            );
 }

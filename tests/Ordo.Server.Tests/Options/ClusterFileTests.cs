@@ -14,7 +14,8 @@ public sealed class ClusterFileTests
                 new MemberEntry(2, "127.0.0.1", 7420, 7422, "member-2"),
                 new MemberEntry(3, "127.0.0.1", 7430, 7432, "member-3"),
             ],
-            cluster.Members);
+            cluster.Members
+        );
     }
 
     [Fact]
@@ -36,12 +37,18 @@ public sealed class ClusterFileTests
     [InlineData(3, 65_496, "The base port is 65496; allowed: 1 to 65495 for 3 members.")]
     public void Limits_are_told(int members, int basePort, string message)
     {
-        Assert.Equal(message, Assert.Throws<ConfigurationException>(() => ClusterFile.Create(members, basePort)).Message);
+        Assert.Equal(
+            message,
+            Assert.Throws<ConfigurationException>(() => ClusterFile.Create(members, basePort)).Message
+        );
     }
 
     [Fact]
     public void The_highest_ports_fit()
     {
-        Assert.Equal((65_525, 65_527), (ClusterFile.Create(3, 65_495).Members[2].ApiPort, ClusterFile.Create(3, 65_495).Members[2].PeerPort));
+        Assert.Equal(
+            (65_525, 65_527),
+            (ClusterFile.Create(3, 65_495).Members[2].ApiPort, ClusterFile.Create(3, 65_495).Members[2].PeerPort)
+        );
     }
 }

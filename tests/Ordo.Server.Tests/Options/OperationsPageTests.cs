@@ -12,11 +12,17 @@ public sealed class OperationsPageTests
     public void Every_setting_stands_in_the_table_with_its_default_and_its_limits(string key)
     {
         var setting = Settings.All.Single(setting => setting.Key == key);
-        var row = Assert.Single(Page(), line => line.StartsWith($"| `{key}` |", StringComparison.Ordinal)).Replace("`", "", StringComparison.Ordinal);
+        var row = Assert
+            .Single(Page(), line => line.StartsWith($"| `{key}` |", StringComparison.Ordinal))
+            .Replace("`", "", StringComparison.Ordinal);
         if (setting.Of(new OrdoMemberOptions { Bootstrap = false }) is { Length: > 0 } and not "0" and var fallback)
         {
             Assert.Contains($"| {fallback} |", row, StringComparison.Ordinal);
-            Assert.Contains(setting.Allowed.Split(' ') is [var least, "to", var most, ..] ? $"{least} to {most}" : setting.Allowed, row, StringComparison.Ordinal);
+            Assert.Contains(
+                setting.Allowed.Split(' ') is [var least, "to", var most, ..] ? $"{least} to {most}" : setting.Allowed,
+                row,
+                StringComparison.Ordinal
+            );
         }
     }
 

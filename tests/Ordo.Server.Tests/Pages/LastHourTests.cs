@@ -68,7 +68,10 @@ public sealed class LastHourTests : IDisposable
         }
 
         var shown = await ShownAsync();
-        Assert.Equal((360, 10_000_000_004.1, 10_000_000_040), (shown["ids"]!.AsArray().Count, (double)shown["ids"]![0]!, (double)shown["ids"]![359]!));
+        Assert.Equal(
+            (360, 10_000_000_004.1, 10_000_000_040),
+            (shown["ids"]!.AsArray().Count, (double)shown["ids"]![0]!, (double)shown["ids"]![359]!)
+        );
         Assert.InRange(shown.ToJsonString().Length, 1000, MostBytes);
     }
 

@@ -25,16 +25,30 @@ public sealed partial class StatusPageTests(OneMember member) : IClassFixture<On
     public async Task The_page_loads_nothing_from_elsewhere()
     {
         var page = await _api.GetAsync("/");
-        Assert.StartsWith("default-src 'none'; script-src 'self'", page.Header("Content-Security-Policy"), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "default-src 'none'; script-src 'self'",
+            page.Header("Content-Security-Policy"),
+            StringComparison.Ordinal
+        );
         Assert.DoesNotContain("://", page.Text, StringComparison.Ordinal);
     }
 
-    /// <summary>With the longest hour there is, and beside the lists of the cluster, which the page asks for besides.</summary>
+    /// <summary>
+    /// With the longest hour there is, and beside the lists of the cluster, which the page asks for besides.
+    /// </summary>
     [Fact]
     public async Task All_that_the_page_loads_is_small()
     {
         const int MostBytes = 100_000;
-        string[] loaded = ["/", .. Reference().Matches((await _api.GetAsync("/")).Text).Select(match => match.Groups["path"].Value).Where(path => path.Contains('.', StringComparison.Ordinal) && path.LastIndexOf('/') == 0).Distinct()];
+        string[] loaded =
+        [
+            "/",
+            .. Reference()
+                .Matches((await _api.GetAsync("/")).Text)
+                .Select(match => match.Groups["path"].Value)
+                .Where(path => path.Contains('.', StringComparison.Ordinal) && path.LastIndexOf('/') == 0)
+                .Distinct(),
+        ];
         var bytes = LastHourTests.MostBytes;
         foreach (var path in loaded)
         {
@@ -61,12 +75,25 @@ public sealed partial class StatusPageTests(OneMember member) : IClassFixture<On
         Prerequisite.Require(File.Exists(Chromium), "the package chromium");
         using var folder = new TemporaryFolder();
         await File.WriteAllTextAsync(folder["phone.html"], await OnPhoneAsync(), TestContext.Current.CancellationToken);
-        string[] options = ["--headless", "--no-sandbox", $"--user-data-dir={folder["profile"]}", "--virtual-time-budget=10000", "--dump-dom"];
+        string[] options =
+        [
+            "--headless",
+            "--no-sandbox",
+            $"--user-data-dir={folder["profile"]}",
+            "--virtual-time-budget=10000",
+            "--dump-dom",
+        ];
         var shown = await RunningProgram.RunAsync(folder.Path, Chromium, [.. options, folder["phone.html"]]);
-        Assert.EndsWith("<title>wider: none</title>", Assert.Single(shown.Output, line => line.Contains("<title>", StringComparison.Ordinal)), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "<title>wider: none</title>",
+            Assert.Single(shown.Output, line => line.Contains("<title>", StringComparison.Ordinal)),
+            StringComparison.Ordinal
+        );
     }
 
-    /// <summary>The page 360 pixels wide, with the largest figures there are. Its title tells what is wider than its place.</summary>
+    /// <summary>
+    /// The page 360 pixels wide, with the largest figures there are. Its title tells what is wider than its place.
+    /// </summary>
     private async Task<string> OnPhoneAsync()
     {
         const string Answers = """
@@ -78,9 +105,21 @@ public sealed partial class StatusPageTests(OneMember member) : IClassFixture<On
             """;
         var (page, style) = ((await _api.GetAsync("/")).Text, (await _api.GetAsync("/status.css")).Text);
         var (script, charts) = ((await _api.GetAsync("/status.js")).Text, (await _api.GetAsync("/charts.js")).Text);
-        page = page.Replace("""<link rel="stylesheet" href="/status.css">""", $"<style>{style}</style>", StringComparison.Ordinal)
-            .Replace("""<script type="module" src="/status.js"></script>""", $"<script>{Answers}</script><script type=\"module\">{script}</script>", StringComparison.Ordinal)
-            .Replace("""<script type="module" src="/charts.js"></script>""", $"<script type=\"module\">{charts}</script>", StringComparison.Ordinal);
+        page = page.Replace(
+                """<link rel="stylesheet" href="/status.css">""",
+                $"<style>{style}</style>",
+                StringComparison.Ordinal
+            )
+            .Replace(
+                """<script type="module" src="/status.js"></script>""",
+                $"<script>{Answers}</script><script type=\"module\">{script}</script>",
+                StringComparison.Ordinal
+            )
+            .Replace(
+                """<script type="module" src="/charts.js"></script>""",
+                $"<script type=\"module\">{charts}</script>",
+                StringComparison.Ordinal
+            );
         return $$"""
             <!doctype html>
             <title>waits</title>
@@ -97,6 +136,10 @@ public sealed partial class StatusPageTests(OneMember member) : IClassFixture<On
             """;
     }
 
-    [GeneratedRegex("""(href|src)="(?<path>[^"]+)" """, RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace, matchTimeoutMilliseconds: Patterns.LimitMs)]
+    [GeneratedRegex(
+        """(href|src)="(?<path>[^"]+)" """,
+        RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace,
+        matchTimeoutMilliseconds: Patterns.LimitMs
+    )]
     private static partial Regex Reference();
 }

@@ -15,7 +15,12 @@ public sealed class CheckpointRoutesTests
     {
         await using var cluster = new Cluster(1);
         await cluster.StartAsync(1);
-        using var client = new HttpClient { DefaultRequestVersion = new Version(version), DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact, BaseAddress = cluster.Api(1).Address };
+        using var client = new HttpClient
+        {
+            DefaultRequestVersion = new Version(version),
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            BaseAddress = cluster.Api(1).Address,
+        };
         var api = new Api(client);
         await api.PutAsync("/v1/topics/state", """{"maxMessages":2}""");
         await api.SendAsync("POST", "/v1/topics/state/messages?lines=true", "1\n2\n3");
@@ -31,7 +36,10 @@ public sealed class CheckpointRoutesTests
         Assert.Equal(HttpStatusCode.NoContent, await SaveAsync(client, "state", 3, []));
 
         var gone = await api.GetAsync("/v1/topics/state/messages?from=1");
-        Assert.Equal("The topic 'state' no longer has these messages. Load the checkpoint of offset 3, and go on from offset 4.", (string?)gone.Json["detail"]);
+        Assert.Equal(
+            "The topic 'state' no longer has these messages. Load the checkpoint of offset 3, and go on from offset 4.",
+            (string?)gone.Json["detail"]
+        );
     }
 
     [Fact]
@@ -43,7 +51,10 @@ public sealed class CheckpointRoutesTests
         Assert.Equal(HttpStatusCode.NotFound, await SaveAsync(client, "unknown", 1, [1]));
         Assert.Equal("unknown-topic", (await cluster.Api(1).GetAsync("/v1/topics/unknown/checkpoint")).Code);
         await cluster.Api(1).PutAsync("/v1/topics/full", "{}");
-        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, await SaveAsync(client, "full", 1, new byte[(64 * 1024 * 1024) + 1]));
+        Assert.Equal(
+            HttpStatusCode.RequestEntityTooLarge,
+            await SaveAsync(client, "full", 1, new byte[(64 * 1024 * 1024) + 1])
+        );
     }
 
     private static async Task<HttpStatusCode> SaveAsync(HttpClient client, string topic, long offset, byte[] bytes)

@@ -13,7 +13,12 @@ public sealed class FuzzTests
     private const int Bodies = 20_000;
     private const int Requests = 500;
 
-    private static readonly string[] WholeBodies = ["""{"start":10,"step":5,"keyRetentionMs":60000}""", """{"start":9223372036854775807}""", "{}"];
+    private static readonly string[] WholeBodies =
+    [
+        """{"start":10,"step":5,"keyRetentionMs":60000}""",
+        """{"start":9223372036854775807}""",
+        "{}",
+    ];
 
     private static readonly string[] WholeRequests =
     [
@@ -34,8 +39,16 @@ public sealed class FuzzTests
         for (var i = 0; i < Bodies; i++)
         {
             var body = Damage(random, WholeBodies[random.Next(WholeBodies.Length)]);
-            var isRead = SequenceBody.TryReadCreation("name", new ReadOnlySequence<byte>(body), out var command, out var problem);
-            Assert.True(isRead ? command.Check() is null : problem.Status == 400, $"Seed {seed}: {Encoding.Latin1.GetString(body)}");
+            var isRead = SequenceBody.TryReadCreation(
+                "name",
+                new ReadOnlySequence<byte>(body),
+                out var command,
+                out var problem
+            );
+            Assert.True(
+                isRead ? command.Check() is null : problem.Status == 400,
+                $"Seed {seed}: {Encoding.Latin1.GetString(body)}"
+            );
         }
     }
 
@@ -51,8 +64,14 @@ public sealed class FuzzTests
             var request = Damage(random, WholeRequests[random.Next(WholeRequests.Length)]);
             var answer = await ExchangeAsync(cluster.Members[0].ApiPort, request);
             Assert.True(
-                answer.Length == 0 || (answer.StartsWith("HTTP/1.1 ", StringComparison.Ordinal) && answer[9] is '2' or '4' or '5' && !answer[9..].StartsWith("500", StringComparison.Ordinal)),
-                $"Seed {seed}: {Encoding.Latin1.GetString(request)}\n{answer}");
+                answer.Length == 0
+                    || (
+                        answer.StartsWith("HTTP/1.1 ", StringComparison.Ordinal)
+                        && answer[9] is '2' or '4' or '5'
+                        && !answer[9..].StartsWith("500", StringComparison.Ordinal)
+                    ),
+                $"Seed {seed}: {Encoding.Latin1.GetString(request)}\n{answer}"
+            );
         }
 
         Assert.Equal(HttpStatusCode.OK, (await cluster.Api(1).PostAsync("/v1/sequences/after/next")).Status);
@@ -67,18 +86,30 @@ public sealed class FuzzTests
             var at = random.Next(bytes.Count);
             switch (random.Next(5))
             {
-                case 0: bytes[at] = (byte)random.Next(256); break;
-                case 1: bytes.RemoveAt(at); break;
-                case 2: bytes.Insert(at, bytes[at]); break;
-                case 3: bytes.Insert(at, (byte)random.Next(256)); break;
-                default: bytes.RemoveRange(at, random.Next(bytes.Count - at)); break;
+                case 0:
+                    bytes[at] = (byte)random.Next(256);
+                    break;
+                case 1:
+                    bytes.RemoveAt(at);
+                    break;
+                case 2:
+                    bytes.Insert(at, bytes[at]);
+                    break;
+                case 3:
+                    bytes.Insert(at, (byte)random.Next(256));
+                    break;
+                default:
+                    bytes.RemoveRange(at, random.Next(bytes.Count - at));
+                    break;
             }
         }
 
         return [.. bytes];
     }
 
-    /// <summary>Sends the bytes and no more; gives the first piece of the answer, or nothing when the connection is cut off.</summary>
+    /// <summary>
+    /// Sends the bytes and no more; gives the first piece of the answer, or nothing when the connection is cut off.
+    /// </summary>
     private static async Task<string> ExchangeAsync(int port, byte[] bytes)
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
@@ -88,7 +119,11 @@ public sealed class FuzzTests
         var received = new byte[4096];
         try
         {
-            return Encoding.Latin1.GetString(received, 0, await socket.ReceiveAsync(received, TestContext.Current.CancellationToken));
+            return Encoding.Latin1.GetString(
+                received,
+                0,
+                await socket.ReceiveAsync(received, TestContext.Current.CancellationToken)
+            );
         }
         catch (SocketException)
         {

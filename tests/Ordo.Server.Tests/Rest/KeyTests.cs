@@ -33,7 +33,10 @@ public sealed class KeyTests(OneListeningMember member) : IClassFixture<OneListe
         var answer = await _api.GetAsync("/v1/sequences/keys/keys/nobody?read=local");
         Assert.Equal((HttpStatusCode.NotFound, "unknown-key"), (answer.Status, answer.Code));
         var none = await _api.GetAsync("/v1/sequences/nos/keys/k");
-        Assert.Equal((HttpStatusCode.NotFound, "unknown-sequence", "There is no sequence 'nos'."), (none.Status, none.Code, (string?)none.Json["detail"]));
+        Assert.Equal(
+            (HttpStatusCode.NotFound, "unknown-sequence", "There is no sequence 'nos'."),
+            (none.Status, none.Code, (string?)none.Json["detail"])
+        );
     }
 
     [Theory]

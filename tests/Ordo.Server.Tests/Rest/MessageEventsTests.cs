@@ -55,7 +55,11 @@ public sealed class MessageEventsTests
         Assert.Equal(["event: history-gone", """data: {"checkpoint":0,"next":3}"""], [gone[0], gone[2]]);
         Assert.Empty(await stream.NextAsync());
 
-        using var again = await EventReader.OpenAsync(api, "/v1/topics/short/messages?from=1", gone[1]["id: ".Length..]);
+        using var again = await EventReader.OpenAsync(
+            api,
+            "/v1/topics/short/messages?from=1",
+            gone[1]["id: ".Length..]
+        );
         Assert.Contains("\"data\":\"3\"", (await again.NextAsync())[1], StringComparison.Ordinal);
         await api.DeleteAsync("/v1/topics/short");
         Assert.Empty(await again.NextAsync());
@@ -66,18 +70,34 @@ public sealed class MessageEventsTests
     [Fact]
     public async Task A_quiet_stream_shows_every_15_seconds_that_it_lives()
     {
-        var options = new OrdoMemberOptions { Member = 1, Members = [new MemberEntry(1, "127.0.0.1", 7410, 7412, "member-1")], DataDirectory = "member-1", Bootstrap = true };
-        await using var host = MemberHost.Open(MemberOpening.ToHostOptions(options), NullLoggerFactory.Instance, new MemoryDisk());
+        var options = new OrdoMemberOptions
+        {
+            Member = 1,
+            Members = [new MemberEntry(1, "127.0.0.1", 7410, 7412, "member-1")],
+            DataDirectory = "member-1",
+            Bootstrap = true,
+        };
+        await using var host = MemberHost.Open(
+            MemberOpening.ToHostOptions(options),
+            NullLoggerFactory.Instance,
+            new MemoryDisk()
+        );
         host.Start();
         await host.Running;
-        Assert.Null((await host.SubmitAsync(new SetTopicCommand("quiet", default), session: null, Until.Limit)).Failure);
+        Assert.Null(
+            (await host.SubmitAsync(new SetTopicCommand("quiet", default), session: null, Until.Limit)).Failure
+        );
 
         var (clock, answer) = (new HandClock(), new Pipe());
         using var leaves = new CancellationTokenSource();
         var context = new DefaultHttpContext { RequestAborted = leaves.Token };
         context.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(answer.Writer.AsStream()));
-        var sending = new MessageEvents(new MemberFace(host, Until.Limit, maxBodyBytes: 1024), clock, CancellationToken.None).SendAsync(context, "quiet", default);
-        for (var isQuiet = false; !isQuiet;)
+        var sending = new MessageEvents(
+            new MemberFace(host, Until.Limit, maxBodyBytes: 1024),
+            clock,
+            CancellationToken.None
+        ).SendAsync(context, "quiet", default);
+        for (var isQuiet = false; !isQuiet; )
         {
             var timer = await clock.NextAsync();
             isQuiet = timer.Due == TimeSpan.FromSeconds(15); // Another one is for readers that take nothing.
@@ -87,7 +107,12 @@ public sealed class MessageEventsTests
             }
         }
 
-        Assert.Equal(":\n\n", Encoding.UTF8.GetString((await answer.Reader.ReadAtLeastAsync(3, TestContext.Current.CancellationToken)).Buffer));
+        Assert.Equal(
+            ":\n\n",
+            Encoding.UTF8.GetString(
+                (await answer.Reader.ReadAtLeastAsync(3, TestContext.Current.CancellationToken)).Buffer
+            )
+        );
         await leaves.CancelAsync();
         await sending;
     }
@@ -98,7 +123,9 @@ public sealed class MessageEventsTests
         await using var cluster = new Cluster(1);
         await cluster.StartAsync(1);
         await cluster.Api(1).PutAsync("/v1/topics/quiet", "{}");
-        var answer = await cluster.Api(1).SendAsync("HEAD", "/v1/topics/quiet/messages", headers: ("Accept", "text/event-stream"));
+        var answer = await cluster
+            .Api(1)
+            .SendAsync("HEAD", "/v1/topics/quiet/messages", headers: ("Accept", "text/event-stream"));
         Assert.Equal((HttpStatusCode.OK, "text/event-stream"), (answer.Status, answer.Type));
     }
 
@@ -109,9 +136,16 @@ public sealed class MessageEventsTests
             var client = new HttpClient { BaseAddress = api.Address };
             client.DefaultRequestHeaders.Add("Accept", "text/event-stream");
             client.DefaultRequestHeaders.Add("Last-Event-ID", lastEvent is null ? [] : [lastEvent]);
-            var answer = await client.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, TestContext.Current.CancellationToken);
+            var answer = await client.GetAsync(
+                path,
+                HttpCompletionOption.ResponseHeadersRead,
+                TestContext.Current.CancellationToken
+            );
             Assert.Equal("text/event-stream", answer.Content.Headers.ContentType!.MediaType);
-            return new EventReader(answer, new StreamReader(await answer.Content.ReadAsStreamAsync(TestContext.Current.CancellationToken)));
+            return new EventReader(
+                answer,
+                new StreamReader(await answer.Content.ReadAsStreamAsync(TestContext.Current.CancellationToken))
+            );
         }
 
         /// <summary>The lines of the next event; none at the end.</summary>

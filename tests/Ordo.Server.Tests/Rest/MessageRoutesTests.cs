@@ -12,14 +12,24 @@ public sealed class MessageRoutesTests(OneMember member) : IClassFixture<OneMemb
     [Fact]
     public async Task Messages_get_offsets_in_a_row_and_are_read_as_they_were_published()
     {
-        Assert.Equal("""{"name":"letters","offset":1}""", (await PublishAsync("letters", "a \"quoted\"\nword", "text/plain")).Text);
+        Assert.Equal(
+            """{"name":"letters","offset":1}""",
+            (await PublishAsync("letters", "a \"quoted\"\nword", "text/plain")).Text
+        );
         Assert.Equal("""{"name":"letters","offset":2}""", (await PublishAsync("letters", """{"a":1}""")).Text);
         Assert.Equal("""{"name":"letters","offset":3}""", (await PublishAsync("letters", "", "")).Text);
         var page = (await _api.GetAsync("/v1/topics/letters/messages")).Json;
         Assert.Equal(["a \"quoted\"\nword", """{"a":1}""", ""], Texts(page));
-        Assert.Equal(["text/plain", "application/json", ""], page["messages"]!.AsArray().Select(message => (string)message!["type"]!));
+        Assert.Equal(
+            ["text/plain", "application/json", ""],
+            page["messages"]!.AsArray().Select(message => (string)message!["type"]!)
+        );
         Assert.Equal((3, 4), ((int)page["messages"]![2]!["offset"]!, (int)page["next"]!));
-        var time = DateTime.Parse((string)page["messages"]![0]!["time"]!, CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal);
+        var time = DateTime.Parse(
+            (string)page["messages"]![0]!["time"]!,
+            CultureInfo.InvariantCulture,
+            DateTimeStyles.AdjustToUniversal
+        );
         Assert.InRange(time, DateTime.UtcNow.AddMinutes(-5), DateTime.UtcNow.AddMinutes(5));
     }
 
@@ -43,7 +53,14 @@ public sealed class MessageRoutesTests(OneMember member) : IClassFixture<OneMemb
         var again = await PublishAsync("keyed", "x", "", ("Idempotency-Key", "k"));
         Assert.Equal((first.Text, "true"), (again.Text, again.Header("Ordo-Repeated")));
         Assert.NotNull(first.Json["keyExpires"]);
-        Assert.Equal((HttpStatusCode.UnprocessableEntity, "key-reused"), ((await PublishAsync("keyed", "y", "", ("Idempotency-Key", "k"))) is var other ? (other.Status, other.Code) : default));
+        Assert.Equal(
+            (HttpStatusCode.UnprocessableEntity, "key-reused"),
+            (
+                (await PublishAsync("keyed", "y", "", ("Idempotency-Key", "k"))) is var other
+                    ? (other.Status, other.Code)
+                    : default
+            )
+        );
     }
 
     [Fact]
@@ -59,18 +76,32 @@ public sealed class MessageRoutesTests(OneMember member) : IClassFixture<OneMemb
     [Fact]
     public async Task Lines_are_messages_in_a_row()
     {
-        var answer = await _api.SendAsync("POST", "/v1/topics/lines/messages?lines=true", "one\r\n\nthree\nfour", "text/plain");
+        var answer = await _api.SendAsync(
+            "POST",
+            "/v1/topics/lines/messages?lines=true",
+            "one\r\n\nthree\nfour",
+            "text/plain"
+        );
         Assert.Equal("""{"name":"lines","offset":1}""", answer.Text);
         Assert.Equal(["one", "", "three", "four"], Texts((await _api.GetAsync("/v1/topics/lines/messages")).Json));
-        Assert.Equal(HttpStatusCode.BadRequest, (await _api.SendAsync("POST", "/v1/topics/lines/messages?lines=true", new string('\n', 1001))).Status);
-        Assert.Equal(HttpStatusCode.BadRequest, (await _api.SendAsync("POST", "/v1/topics/lines/messages?lines=true", "")).Status);
+        Assert.Equal(
+            HttpStatusCode.BadRequest,
+            (await _api.SendAsync("POST", "/v1/topics/lines/messages?lines=true", new string('\n', 1001))).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.BadRequest,
+            (await _api.SendAsync("POST", "/v1/topics/lines/messages?lines=true", "")).Status
+        );
     }
 
     [Theory]
     [InlineData("create=no", "create is 'no'; allowed: true or false.")]
     [InlineData("lines=1", "lines is '1'; allowed: true or false.")]
     public async Task A_publication_says_clearly_what_it_wants(string query, string detail) =>
-        Assert.Equal(detail, (string?)(await _api.SendAsync("POST", $"/v1/topics/any/messages?{query}", "x")).Json["detail"]);
+        Assert.Equal(
+            detail,
+            (string?)(await _api.SendAsync("POST", $"/v1/topics/any/messages?{query}", "x")).Json["detail"]
+        );
 
     [Fact]
     public async Task An_unknown_topic_is_not_created_against_the_callers_will()
@@ -88,12 +119,26 @@ public sealed class MessageRoutesTests(OneMember member) : IClassFixture<OneMemb
     {
         await using var cluster = new Cluster(1) { With = options => options with { MaxBodyBytes = 1024 } };
         await cluster.StartAsync(1);
-        using var client = new HttpClient { DefaultRequestVersion = new Version(version), DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact, BaseAddress = cluster.Api(1).Address };
+        using var client = new HttpClient
+        {
+            DefaultRequestVersion = new Version(version),
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            BaseAddress = cluster.Api(1).Address,
+        };
         var api = new Api(client);
-        Assert.Equal(HttpStatusCode.OK, (await api.SendAsync("POST", "/v1/topics/long/messages", new string('x', 1_000_000))).Status);
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await api.SendAsync("POST", "/v1/topics/long/messages", new string('x', 1_000_000))).Status
+        );
         var refused = await api.SendAsync("POST", "/v1/topics/long/messages", new string('x', 1_000_001));
-        Assert.Equal((HttpStatusCode.RequestEntityTooLarge, "A body must be at most 1000000 bytes."), (refused.Status, (string?)refused.Json["detail"]));
-        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, (await api.SendAsync("PUT", "/v1/topics/long", new string(' ', 1025))).Status);
+        Assert.Equal(
+            (HttpStatusCode.RequestEntityTooLarge, "A body must be at most 1000000 bytes."),
+            (refused.Status, (string?)refused.Json["detail"])
+        );
+        Assert.Equal(
+            HttpStatusCode.RequestEntityTooLarge,
+            (await api.SendAsync("PUT", "/v1/topics/long", new string(' ', 1025))).Status
+        );
     }
 
     [Fact]
@@ -102,7 +147,10 @@ public sealed class MessageRoutesTests(OneMember member) : IClassFixture<OneMemb
         await PublishLinesAsync("paged", 5);
         Assert.Equal(["2", "3"], Texts((await _api.GetAsync("/v1/topics/paged/messages?from=2&limit=2")).Json));
         Assert.Equal("""{"messages":[],"next":9}""", (await _api.GetAsync("/v1/topics/paged/messages?from=9")).Text);
-        Assert.Equal("""{"messages":[],"next":6}""", (await _api.GetAsync("/v1/topics/paged/messages?from=6&wait=1ms")).Text);
+        Assert.Equal(
+            """{"messages":[],"next":6}""",
+            (await _api.GetAsync("/v1/topics/paged/messages?from=6&wait=1ms")).Text
+        );
         Assert.Equal("local", (await _api.GetAsync("/v1/topics/paged/messages?read=local")).Header("Ordo-Read"));
     }
 
@@ -124,7 +172,9 @@ public sealed class MessageRoutesTests(OneMember member) : IClassFixture<OneMemb
         await api.PutAsync("/v1/topics/quiet", "{}");
         using var waiting = await Wire.ConnectAsync(new IPEndPoint(IPAddress.Loopback, cluster.Members[0].ApiPort));
         await waiting.SendAsync("GET /v1/topics/quiet/messages?wait=5m&as=reader&from=1 HTTP/1.1\r\nHost: x\r\n\r\n");
-        await Until.TrueAsync("the place is kept, and it waits", async () => (await api.GetAsync("/v1/topics/quiet")).Text.Contains("\"reader\":1", StringComparison.Ordinal));
+        await Until.TrueAsync("the place is kept, and it waits", async () =>
+            (await api.GetAsync("/v1/topics/quiet")).Text.Contains("\"reader\":1", StringComparison.Ordinal)
+        );
         await cluster.StopAsync(1);
         Assert.StartsWith("HTTP/1.1 503 ", await waiting.ReceiveAsync(13), StringComparison.Ordinal);
     }
@@ -146,8 +196,14 @@ public sealed class MessageRoutesTests(OneMember member) : IClassFixture<OneMemb
         await _api.PutAsync("/v1/topics/short", """{"maxMessages":2}""");
         await PublishLinesAsync("short", 5);
         var answer = await _api.GetAsync("/v1/topics/short/messages?from=2&as=late");
-        Assert.Equal((HttpStatusCode.Gone, "history-gone", 0, 4), (answer.Status, answer.Code, (int)answer.Json["checkpoint"]!, (int)answer.Json["next"]!));
-        Assert.Equal("The topic 'short' no longer has these messages. Go on from offset 4.", (string?)answer.Json["detail"]);
+        Assert.Equal(
+            (HttpStatusCode.Gone, "history-gone", 0, 4),
+            (answer.Status, answer.Code, (int)answer.Json["checkpoint"]!, (int)answer.Json["next"]!)
+        );
+        Assert.Equal(
+            "The topic 'short' no longer has these messages. Go on from offset 4.",
+            (string?)answer.Json["detail"]
+        );
         Assert.Equal(["4", "5"], Texts((await _api.GetAsync("/v1/topics/short/messages?as=late")).Json)); // No place was kept.
     }
 
@@ -156,10 +212,16 @@ public sealed class MessageRoutesTests(OneMember member) : IClassFixture<OneMemb
     {
         await PublishLinesAsync("anew", 2);
         var id = (await _api.GetAsync("/v1/topics/anew")).Json["id"]!.ToJsonString();
-        Assert.Equal(["2"], Texts((await _api.SendAsync("GET", "/v1/topics/anew/messages", headers: ("Last-Event-ID", $"{id}-1"))).Json));
+        Assert.Equal(
+            ["2"],
+            Texts((await _api.SendAsync("GET", "/v1/topics/anew/messages", headers: ("Last-Event-ID", $"{id}-1"))).Json)
+        );
         await _api.DeleteAsync("/v1/topics/anew");
         await PublishLinesAsync("anew", 2);
-        Assert.Equal("history-gone", (await _api.SendAsync("GET", "/v1/topics/anew/messages", headers: ("Last-Event-ID", $"{id}-1"))).Code);
+        Assert.Equal(
+            "history-gone",
+            (await _api.SendAsync("GET", "/v1/topics/anew/messages", headers: ("Last-Event-ID", $"{id}-1"))).Code
+        );
     }
 
     [Fact]
@@ -180,16 +242,30 @@ public sealed class MessageRoutesTests(OneMember member) : IClassFixture<OneMemb
     [InlineData("from=1", "Last-Event-ID is 'x-1'; allowed: the id of an event of this topic.", "x-1")]
     public async Task A_wrong_question_is_refused(string query, string detail, string? lastEvent = null)
     {
-        var answer = await _api.SendAsync("GET", $"/v1/topics/any/messages?{query}", headers: lastEvent is null ? [] : [("Last-Event-ID", lastEvent)]);
+        var answer = await _api.SendAsync(
+            "GET",
+            $"/v1/topics/any/messages?{query}",
+            headers: lastEvent is null ? [] : [("Last-Event-ID", lastEvent)]
+        );
         Assert.Equal((HttpStatusCode.BadRequest, detail), (answer.Status, (string?)answer.Json["detail"]));
     }
 
-    private Task<Answer> PublishAsync(string topic, string text, string type = "application/json", params (string Name, string Value)[] headers) =>
-        _api.SendAsync("POST", $"/v1/topics/{topic}/messages", text, type, headers);
+    private Task<Answer> PublishAsync(
+        string topic,
+        string text,
+        string type = "application/json",
+        params (string Name, string Value)[] headers
+    ) => _api.SendAsync("POST", $"/v1/topics/{topic}/messages", text, type, headers);
 
     /// <summary>Publishes the numbers from 1 on.</summary>
     private Task<Answer> PublishLinesAsync(string topic, int count) =>
-        _api.SendAsync("POST", $"/v1/topics/{topic}/messages?lines=true", string.Join('\n', Enumerable.Range(1, count)), "text/plain");
+        _api.SendAsync(
+            "POST",
+            $"/v1/topics/{topic}/messages?lines=true",
+            string.Join('\n', Enumerable.Range(1, count)),
+            "text/plain"
+        );
 
-    private static IReadOnlyList<string> Texts(System.Text.Json.Nodes.JsonNode page) => [.. page["messages"]!.AsArray().Select(message => (string)message!["data"]!)];
+    private static IReadOnlyList<string> Texts(System.Text.Json.Nodes.JsonNode page) =>
+        [.. page["messages"]!.AsArray().Select(message => (string)message!["data"]!)];
 }

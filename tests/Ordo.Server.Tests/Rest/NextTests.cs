@@ -6,15 +6,22 @@ namespace Ordo.Server.Tests.Rest;
 public sealed class NextTests(OneMember member) : IClassFixture<OneMember>
 {
     private const string KeyHeader = "Idempotency-Key";
-    private const string WrongBody = "The body must be a JSON object with at most count (a whole number), create (true or false), key and date (text), each once.";
+    private const string WrongBody =
+        "The body must be a JSON object with at most count (a whole number), create (true or false), key and date (text), each once.";
 
     private readonly Api _api = member.Api;
 
     [Fact]
     public async Task Ids_follow_each_other_and_the_answer_is_exactly_name_first_last()
     {
-        Assert.Equal("""{"name":"plain","first":1,"last":1}""", (await _api.PostAsync("/v1/sequences/plain/next")).Text);
-        Assert.Equal("""{"name":"plain","first":2,"last":6}""", (await _api.PostAsync("/v1/sequences/plain/next?count=5")).Text);
+        Assert.Equal(
+            """{"name":"plain","first":1,"last":1}""",
+            (await _api.PostAsync("/v1/sequences/plain/next")).Text
+        );
+        Assert.Equal(
+            """{"name":"plain","first":2,"last":6}""",
+            (await _api.PostAsync("/v1/sequences/plain/next?count=5")).Text
+        );
         var third = await _api.PostAsync("/v1/sequences/plain/next");
         Assert.Equal("""{"name":"plain","first":7,"last":7}""", third.Text);
         Assert.Equal((HttpStatusCode.OK, "application/json"), (third.Status, third.Type));
@@ -42,21 +49,35 @@ public sealed class NextTests(OneMember member) : IClassFixture<OneMember>
     public async Task A_count_outside_the_limits_is_refused(string count)
     {
         var answer = await _api.PostAsync($"/v1/sequences/counted/next?count={count}");
-        AssertProblem(answer, HttpStatusCode.BadRequest, "invalid", $"count is '{count}'; allowed: a whole number from 1 to 100000.");
+        AssertProblem(
+            answer,
+            HttpStatusCode.BadRequest,
+            "invalid",
+            $"count is '{count}'; allowed: a whole number from 1 to 100000."
+        );
     }
 
     [Fact]
     public async Task Create_is_true_or_false()
     {
         AssertProblem(
-            await _api.PostAsync("/v1/sequences/unsure/next?create=maybe"), HttpStatusCode.BadRequest, "invalid", "create is 'maybe'; allowed: true or false.");
+            await _api.PostAsync("/v1/sequences/unsure/next?create=maybe"),
+            HttpStatusCode.BadRequest,
+            "invalid",
+            "create is 'maybe'; allowed: true or false."
+        );
     }
 
     [Fact]
     public async Task What_is_repeated_of_a_request_is_cut_to_a_line()
     {
         var answer = await _api.PostAsync($"/v1/sequences/counted/next?count={new string('1', 1000)}");
-        AssertProblem(answer, HttpStatusCode.BadRequest, "invalid", $"count is '{new string('1', 60)}…'; allowed: a whole number from 1 to 100000.");
+        AssertProblem(
+            answer,
+            HttpStatusCode.BadRequest,
+            "invalid",
+            $"count is '{new string('1', 60)}…'; allowed: a whole number from 1 to 100000."
+        );
     }
 
     [Theory]
@@ -83,35 +104,59 @@ public sealed class NextTests(OneMember member) : IClassFixture<OneMember>
     public async Task A_name_of_other_characters_is_refused(string name)
     {
         var answer = await _api.PostAsync($"/v1/sequences/{name}/next");
-        AssertProblem(answer, HttpStatusCode.BadRequest, "invalid", "A sequence name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -");
+        AssertProblem(
+            answer,
+            HttpStatusCode.BadRequest,
+            "invalid",
+            "A sequence name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -"
+        );
     }
 
     [Fact]
     public async Task A_name_that_is_too_long_is_refused()
     {
-        Assert.Equal(HttpStatusCode.BadRequest, (await _api.PostAsync($"/v1/sequences/{new string('n', 201)}/next")).Status);
+        Assert.Equal(
+            HttpStatusCode.BadRequest,
+            (await _api.PostAsync($"/v1/sequences/{new string('n', 201)}/next")).Status
+        );
     }
 
     [Fact]
     public async Task An_unknown_sequence_is_not_created_when_the_caller_says_so()
     {
         AssertProblem(
-            await _api.PostAsync("/v1/sequences/nobody/next?create=false"), HttpStatusCode.NotFound, "unknown-sequence", "There is no sequence 'nobody'.");
+            await _api.PostAsync("/v1/sequences/nobody/next?create=false"),
+            HttpStatusCode.NotFound,
+            "unknown-sequence",
+            "There is no sequence 'nobody'."
+        );
         Assert.Equal(HttpStatusCode.NotFound, (await _api.GetAsync("/v1/sequences/nobody")).Status);
     }
 
     [Fact]
     public async Task A_sequence_that_cannot_give_that_many_says_exhausted()
     {
-        Assert.Equal(HttpStatusCode.Created, (await _api.PutAsync("/v1/sequences/last", """{"start":9223372036854775806}""")).Status);
+        Assert.Equal(
+            HttpStatusCode.Created,
+            (await _api.PutAsync("/v1/sequences/last", """{"start":9223372036854775806}""")).Status
+        );
         AssertProblem(
             await _api.PostAsync("/v1/sequences/last/next?count=3"),
             HttpStatusCode.Conflict,
             "exhausted",
-            "The sequence 'last' cannot give 3 ids up to 9223372036854775807: 2 ids left.");
-        Assert.Equal("""{"name":"last","first":9223372036854775806,"last":9223372036854775807}""", (await _api.PostAsync("/v1/sequences/last/next?count=2")).Text);
+            "The sequence 'last' cannot give 3 ids up to 9223372036854775807: 2 ids left."
+        );
+        Assert.Equal(
+            """{"name":"last","first":9223372036854775806,"last":9223372036854775807}""",
+            (await _api.PostAsync("/v1/sequences/last/next?count=2")).Text
+        );
         var answer = await _api.PostAsync("/v1/sequences/last/next");
-        AssertProblem(answer, HttpStatusCode.Conflict, "exhausted", "The sequence 'last' cannot give 1 id up to 9223372036854775807: 0 ids left.");
+        AssertProblem(
+            answer,
+            HttpStatusCode.Conflict,
+            "exhausted",
+            "The sequence 'last' cannot give 1 id up to 9223372036854775807: 0 ids left."
+        );
     }
 
     [Fact]
@@ -132,7 +177,10 @@ public sealed class NextTests(OneMember member) : IClassFixture<OneMember>
         var answer = await _api.PostAsync("/v1/sequences/short/next", (KeyHeader, "k"));
         var expires = DateTimeOffset.Parse((string)answer.Json["keyExpires"]!);
         Assert.InRange(expires, before.AddSeconds(59), DateTimeOffset.UtcNow.AddSeconds(61));
-        Assert.Matches("""^\{"name":"short","first":1,"last":1,"keyExpires":"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z"\}$""", answer.Text);
+        Assert.Matches(
+            """^\{"name":"short","first":1,"last":1,"keyExpires":"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z"\}$""",
+            answer.Text
+        );
     }
 
     [Theory]
@@ -146,14 +194,18 @@ public sealed class NextTests(OneMember member) : IClassFixture<OneMember>
             answer,
             HttpStatusCode.UnprocessableEntity,
             "key-reused",
-            "This key was used for another request. Repeat that request as it was, or use a new key.");
+            "This key was used for another request. Repeat that request as it was, or use a new key."
+        );
     }
 
     [Fact]
     public async Task A_key_belongs_to_its_sequence()
     {
         Assert.Equal(1, (long)(await _api.PostAsync("/v1/sequences/scope-a/next", (KeyHeader, "k"))).Json["last"]!);
-        Assert.Equal(2, (long)(await _api.PostAsync("/v1/sequences/scope-b/next?count=2", (KeyHeader, "k"))).Json["last"]!);
+        Assert.Equal(
+            2,
+            (long)(await _api.PostAsync("/v1/sequences/scope-b/next?count=2", (KeyHeader, "k"))).Json["last"]!
+        );
     }
 
     [Theory]
@@ -168,10 +220,21 @@ public sealed class NextTests(OneMember member) : IClassFixture<OneMember>
     [Fact]
     public async Task A_key_has_1_to_200_characters()
     {
-        Assert.Equal(HttpStatusCode.OK, (await _api.PostAsync("/v1/sequences/length/next", (KeyHeader, new string('k', 200)))).Status);
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await _api.PostAsync("/v1/sequences/length/next", (KeyHeader, new string('k', 200)))).Status
+        );
         var answer = await _api.PostAsync("/v1/sequences/length/next", (KeyHeader, new string('k', 201)));
-        AssertProblem(answer, HttpStatusCode.BadRequest, "invalid", "A key must be 1 to 200 visible ASCII characters (! to ~, no space).");
-        Assert.Equal(HttpStatusCode.BadRequest, (await _api.PostAsync("/v1/sequences/length/next", (KeyHeader, "a b"))).Status);
+        AssertProblem(
+            answer,
+            HttpStatusCode.BadRequest,
+            "invalid",
+            "A key must be 1 to 200 visible ASCII characters (! to ~, no space)."
+        );
+        Assert.Equal(
+            HttpStatusCode.BadRequest,
+            (await _api.PostAsync("/v1/sequences/length/next", (KeyHeader, "a b"))).Status
+        );
     }
 
     [Fact]
@@ -187,7 +250,10 @@ public sealed class NextTests(OneMember member) : IClassFixture<OneMember>
     [InlineData("")]
     public async Task An_empty_body_of_any_type_is_fine(string contentType)
     {
-        Assert.Equal(HttpStatusCode.OK, (await _api.SendAsync("POST", "/v1/sequences/empty/next", "", contentType)).Status);
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await _api.SendAsync("POST", "/v1/sequences/empty/next", "", contentType)).Status
+        );
     }
 
     [Theory]
@@ -197,26 +263,73 @@ public sealed class NextTests(OneMember member) : IClassFixture<OneMember>
     public async Task A_body_of_another_type_than_JSON_is_refused(string contentType)
     {
         var answer = await _api.SendAsync("POST", "/v1/sequences/bodies/next", "{}", contentType);
-        AssertProblem(answer, HttpStatusCode.UnsupportedMediaType, "body-type", "This request takes JSON: give it Content-Type application/json.");
+        AssertProblem(
+            answer,
+            HttpStatusCode.UnsupportedMediaType,
+            "body-type",
+            "This request takes JSON: give it Content-Type application/json."
+        );
     }
 
     [Fact]
     public async Task An_object_that_curl_calls_a_form_is_JSON_all_the_same()
     {
-        Assert.Equal(3, (int)(await _api.SendAsync("POST", "/v1/sequences/curl/next", """{"count":3}""", "application/x-www-form-urlencoded")).Json["last"]!);
-        Assert.Equal(HttpStatusCode.UnsupportedMediaType, (await _api.SendAsync("POST", "/v1/sequences/curl/next", "count=3", "application/x-www-form-urlencoded")).Status);
+        Assert.Equal(
+            3,
+            (int)
+                (
+                    await _api.SendAsync(
+                        "POST",
+                        "/v1/sequences/curl/next",
+                        """{"count":3}""",
+                        "application/x-www-form-urlencoded"
+                    )
+                ).Json["last"]!
+        );
+        Assert.Equal(
+            HttpStatusCode.UnsupportedMediaType,
+            (
+                await _api.SendAsync("POST", "/v1/sequences/curl/next", "count=3", "application/x-www-form-urlencoded")
+            ).Status
+        );
     }
 
     [Fact]
     public async Task A_body_says_the_same_as_the_query_and_the_header()
     {
-        Assert.Equal("""{"name":"said","first":1,"last":1}""", (await _api.SendAsync("POST", "/v1/sequences/said/next", "{}")).Text);
-        Assert.Equal("""{"name":"said","first":2,"last":4}""", (await _api.SendAsync("POST", "/v1/sequences/said/next", """{"count":3,"key":null}""")).Text);
-        var first = await _api.SendAsync("POST", "/v1/sequences/said/next", """{"count":3,"create":true,"key":"order-17"}""");
+        Assert.Equal(
+            """{"name":"said","first":1,"last":1}""",
+            (await _api.SendAsync("POST", "/v1/sequences/said/next", "{}")).Text
+        );
+        Assert.Equal(
+            """{"name":"said","first":2,"last":4}""",
+            (await _api.SendAsync("POST", "/v1/sequences/said/next", """{"count":3,"key":null}""")).Text
+        );
+        var first = await _api.SendAsync(
+            "POST",
+            "/v1/sequences/said/next",
+            """{"count":3,"create":true,"key":"order-17"}"""
+        );
         Assert.StartsWith("""{"name":"said","first":5,"last":7,"keyExpires":""", first.Text, StringComparison.Ordinal);
-        Assert.Equal(first.Text, (await _api.PostAsync("/v1/sequences/said/next?count=3", (KeyHeader, "order-17"))).Text);
-        Assert.Equal(first.Text, (await _api.SendAsync("POST", "/v1/sequences/said/next?count=3", """{"count":3,"key":"order-17"}""", headers: (KeyHeader, "order-17"))).Text);
-        Assert.Equal("unknown-sequence", (await _api.SendAsync("POST", "/v1/sequences/unsaid/next", """{"create":false}""")).Code);
+        Assert.Equal(
+            first.Text,
+            (await _api.PostAsync("/v1/sequences/said/next?count=3", (KeyHeader, "order-17"))).Text
+        );
+        Assert.Equal(
+            first.Text,
+            (
+                await _api.SendAsync(
+                    "POST",
+                    "/v1/sequences/said/next?count=3",
+                    """{"count":3,"key":"order-17"}""",
+                    headers: (KeyHeader, "order-17")
+                )
+            ).Text
+        );
+        Assert.Equal(
+            "unknown-sequence",
+            (await _api.SendAsync("POST", "/v1/sequences/unsaid/next", """{"create":false}""")).Code
+        );
     }
 
     [Theory]
@@ -224,8 +337,17 @@ public sealed class NextTests(OneMember member) : IClassFixture<OneMember>
     [InlineData("""{"count":1e2}""", "count is '1e2'; allowed: a whole number from 1 to 100000.")]
     [InlineData("""{"key":""}""", "A key must be 1 to 200 visible ASCII characters (! to ~, no space).")]
     [InlineData("""{"count":3}""", "count is '3' in the body and '2' in the query. Give it once.", "?count=2")]
-    [InlineData("""{"create":true}""", "create is 'true' in the body and 'false' in the query. Give it once.", "?create=false")]
-    [InlineData("""{"key":"a"}""", "key is 'a' in the body and 'b' in the header Idempotency-Key. Give it once.", "", "b")]
+    [InlineData(
+        """{"create":true}""",
+        "create is 'true' in the body and 'false' in the query. Give it once.",
+        "?create=false"
+    )]
+    [InlineData(
+        """{"key":"a"}""",
+        "key is 'a' in the body and 'b' in the header Idempotency-Key. Give it once.",
+        "",
+        "b"
+    )]
     [InlineData("""{"count":"3"}""", WrongBody)]
     [InlineData("""{"count":[3]}""", WrongBody)]
     [InlineData("""{"count":3,"count":3}""", WrongBody)]
@@ -233,25 +355,50 @@ public sealed class NextTests(OneMember member) : IClassFixture<OneMember>
     [InlineData("""{"key":"\ud800"}""", WrongBody)]
     [InlineData("3", WrongBody)]
     [InlineData("{", WrongBody)]
-    public async Task A_body_that_says_something_else_is_refused(string body, string detail, string query = "", string? key = null)
+    public async Task A_body_that_says_something_else_is_refused(
+        string body,
+        string detail,
+        string query = "",
+        string? key = null
+    )
     {
         (string, string)[] headers = key is null ? [] : [(KeyHeader, key)];
-        AssertProblem(await _api.SendAsync("POST", $"/v1/sequences/bodies/next{query}", body, headers: headers), HttpStatusCode.BadRequest, "invalid", detail);
+        AssertProblem(
+            await _api.SendAsync("POST", $"/v1/sequences/bodies/next{query}", body, headers: headers),
+            HttpStatusCode.BadRequest,
+            "invalid",
+            detail
+        );
     }
 
     [Fact]
     public async Task A_body_that_is_too_large_is_refused_for_its_size()
     {
-        var answer = await _api.SendAsync("POST", "/v1/sequences/bodies/next", new string('x', (64 * 1024) + 1), "text/plain");
-        AssertProblem(answer, HttpStatusCode.RequestEntityTooLarge, "body-too-large", "A body must be at most 65536 bytes.");
+        var answer = await _api.SendAsync(
+            "POST",
+            "/v1/sequences/bodies/next",
+            new string('x', (64 * 1024) + 1),
+            "text/plain"
+        );
+        AssertProblem(
+            answer,
+            HttpStatusCode.RequestEntityTooLarge,
+            "body-too-large",
+            "A body must be at most 65536 bytes."
+        );
     }
 
     [Fact]
     public async Task Callers_at_the_same_time_get_each_id_once()
     {
         const int Callers = 200;
-        var answers = await Task.WhenAll(Enumerable.Range(0, Callers).Select(_ => _api.PostAsync("/v1/sequences/many/next")));
-        Assert.Equal(Enumerable.Range(1, Callers).Select(id => (long)id), answers.Select(answer => (long)answer.Json["first"]!).Order());
+        var answers = await Task.WhenAll(
+            Enumerable.Range(0, Callers).Select(_ => _api.PostAsync("/v1/sequences/many/next"))
+        );
+        Assert.Equal(
+            Enumerable.Range(1, Callers).Select(id => (long)id),
+            answers.Select(answer => (long)answer.Json["first"]!).Order()
+        );
     }
 
     private static void AssertProblem(Answer answer, HttpStatusCode status, string code, string detail)

@@ -39,7 +39,10 @@ public sealed class OtherRouteTests(OneMember member) : IClassFixture<OneMember>
     public async Task A_path_that_nobody_takes_is_a_problem_like_any_other(string method, string path)
     {
         var answer = await _api.SendAsync(method, path);
-        Assert.Equal((HttpStatusCode.NotFound, "application/problem+json", "unknown-path"), (answer.Status, answer.Type, answer.Code));
+        Assert.Equal(
+            (HttpStatusCode.NotFound, "application/problem+json", "unknown-path"),
+            (answer.Status, answer.Type, answer.Code)
+        );
     }
 
     [Theory]
@@ -47,12 +50,23 @@ public sealed class OtherRouteTests(OneMember member) : IClassFixture<OneMember>
     [InlineData("HEAD", "/v1/sequences/a/next", "POST")]
     [InlineData("POST", "/v1/cluster", "GET, HEAD")]
     [InlineData("POST", "/v1/sequences/a", "DELETE, GET, HEAD, PATCH, PUT")]
-    public async Task A_method_that_a_path_does_not_know_is_told_with_those_it_does(string method, string path, string allowed)
+    public async Task A_method_that_a_path_does_not_know_is_told_with_those_it_does(
+        string method,
+        string path,
+        string allowed
+    )
     {
         var answer = await _api.SendAsync(method, path);
-        Assert.Equal((HttpStatusCode.MethodNotAllowed, "application/problem+json", "method"), (answer.Status, answer.Type, answer.Code));
+        Assert.Equal(
+            (HttpStatusCode.MethodNotAllowed, "application/problem+json", "method"),
+            (answer.Status, answer.Type, answer.Code)
+        );
         Assert.Equal(allowed, string.Join(", ", answer.Response.Content.Headers.Allow.Order(StringComparer.Ordinal)));
-        Assert.StartsWith($"{path} does not take {method}, but ", (string?)answer.Json["detail"], StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"{path} does not take {method}, but ",
+            (string?)answer.Json["detail"],
+            StringComparison.Ordinal
+        );
     }
 
     private static string Without(System.Text.Json.Nodes.JsonNode node, string member)

@@ -11,14 +11,30 @@ public sealed class RegisterTests(OneMember member) : IClassFixture<OneMember>
     [Fact]
     public async Task A_document_gets_the_number_of_its_year_and_the_date_that_it_must_bear()
     {
-        var created = await _api.PutAsync("/v1/sequences/invoices", """{"format":"INV-{yyyy}-{id:00000}","period":"year","yearBegins":"07-01"}""");
+        var created = await _api.PutAsync(
+            "/v1/sequences/invoices",
+            """{"format":"INV-{yyyy}-{id:00000}","period":"year","yearBegins":"07-01"}"""
+        );
         Assert.Equal(
-            (HttpStatusCode.Created, """{"name":"invoices","last":0,"step":1,"keyRetentionMs":604800000,"format":"INV-{yyyy}-{id:00000}","period":"year","yearBegins":"07-01","chronological":false,"formats":[{"from":null,"format":"INV-{yyyy}-{id:00000}"}],"periods":[]}"""),
-            (created.Status, created.Text));
-        Assert.Equal("""{"name":"invoices","first":1,"last":1,"text":"INV-2026-00001","date":"2026-12-31"}""", (await _api.PostAsync("/v1/sequences/invoices/next?date=2026-12-31")).Text);
-        Assert.Equal("""{"name":"invoices","first":2,"last":3,"text":"INV-2026-00002","texts":["INV-2026-00002","INV-2026-00003"],"date":"2027-06-30"}""", (await NextAsync("""{"date":"2027-06-30","count":2}""")).Text);
+            (
+                HttpStatusCode.Created,
+                """{"name":"invoices","last":0,"step":1,"keyRetentionMs":604800000,"format":"INV-{yyyy}-{id:00000}","period":"year","yearBegins":"07-01","chronological":false,"formats":[{"from":null,"format":"INV-{yyyy}-{id:00000}"}],"periods":[]}"""
+            ),
+            (created.Status, created.Text)
+        );
+        Assert.Equal(
+            """{"name":"invoices","first":1,"last":1,"text":"INV-2026-00001","date":"2026-12-31"}""",
+            (await _api.PostAsync("/v1/sequences/invoices/next?date=2026-12-31")).Text
+        );
+        Assert.Equal(
+            """{"name":"invoices","first":2,"last":3,"text":"INV-2026-00002","texts":["INV-2026-00002","INV-2026-00003"],"date":"2027-06-30"}""",
+            (await NextAsync("""{"date":"2027-06-30","count":2}""")).Text
+        );
         var periods = (await _api.GetAsync("/v1/sequences/invoices")).Json["periods"]!;
-        Assert.Equal("""[{"period":"2026","start":1,"last":3,"lastText":"INV-2026-00003","keptFrom":1,"voids":0,"closed":null}]""", periods.ToJsonString());
+        Assert.Equal(
+            """[{"period":"2026","start":1,"last":3,"lastText":"INV-2026-00003","keptFrom":1,"voids":0,"closed":null}]""",
+            periods.ToJsonString()
+        );
     }
 
     [Theory]
@@ -42,10 +58,17 @@ public sealed class RegisterTests(OneMember member) : IClassFixture<OneMember>
         Assert.Equal("""{"name":"voided","number":"V-2026-1","id":1}""", (await VoidAsync("1")).Text);
         Assert.Equal((HttpStatusCode.Conflict, "void"), Told(await VoidAsync("\"V-2026-1\"")));
         Assert.Equal((HttpStatusCode.NotFound, "no-number"), Told(await VoidAsync("\"V-2026-2\"")));
-        Assert.Equal((HttpStatusCode.Conflict, "void"), Told(await NextAsync("""{"date":"2026-12-31","key":"order-1"}""", "voided")));
+        Assert.Equal(
+            (HttpStatusCode.Conflict, "void"),
+            Told(await NextAsync("""{"date":"2026-12-31","key":"order-1"}""", "voided"))
+        );
         var number = (await _api.GetAsync("/v1/sequences/voided/register?number=V-2026-1")).Json["numbers"]![0]!;
         Assert.Equal(("order-1", "no, \"paid\""), ((string?)number["key"], (string?)number["reason"]));
-        var table = await _api.SendAsync("GET", "/v1/sequences/voided/register?from=2026-12-01&to=1", headers: ("Accept", "text/csv"));
+        var table = await _api.SendAsync(
+            "GET",
+            "/v1/sequences/voided/register?from=2026-12-01&to=1",
+            headers: ("Accept", "text/csv")
+        );
         Assert.Equal(("text/csv", 2), (table.Type, table.Text.TrimEnd().Split('\n').Length));
         Assert.EndsWith(",\"no, \"\"paid\"\"\"\n", table.Text, StringComparison.Ordinal);
     }
@@ -57,22 +80,50 @@ public sealed class RegisterTests(OneMember member) : IClassFixture<OneMember>
         await NextAsync("""{"date":"2026-12-31","count":1000}""", "archived");
         await NextAsync("""{"date":"2027-12-31","count":300}""", "archived");
         var read = await _api.GetAsync("/v1/sequences/archived/register");
-        Assert.Equal(1300, read.Json["numbers"]!.AsArray().Select(number => (string?)number!["number"]).Distinct().Count());
+        Assert.Equal(
+            1300,
+            read.Json["numbers"]!.AsArray().Select(number => (string?)number!["number"]).Distinct().Count()
+        );
         await NextAsync("""{"date":"2026-12-31"}""", "archived");
-        Assert.Equal((HttpStatusCode.Conflict, "register-kept"), Told(await _api.DeleteAsync("/v1/sequences/archived")));
-        Assert.Equal("""{"removed":1300}""", (await _api.SendAsync("POST", "/v1/sequences/archived/archive", $$"""{"position":{{read.Header("Ordo-Position")}}}""")).Text);
-        Assert.Equal(1001, (int)(await _api.GetAsync("/v1/sequences/archived/register")).Json["numbers"]!.AsArray().Single()!["id"]!);
+        Assert.Equal(
+            (HttpStatusCode.Conflict, "register-kept"),
+            Told(await _api.DeleteAsync("/v1/sequences/archived"))
+        );
+        Assert.Equal(
+            """{"removed":1300}""",
+            (
+                await _api.SendAsync(
+                    "POST",
+                    "/v1/sequences/archived/archive",
+                    $$"""{"position":{{read.Header("Ordo-Position")}}}"""
+                )
+            ).Text
+        );
+        Assert.Equal(
+            1001,
+            (int)(await _api.GetAsync("/v1/sequences/archived/register")).Json["numbers"]!.AsArray().Single()!["id"]!
+        );
     }
 
     [Fact]
     public async Task A_closed_period_says_when_it_was_closed()
     {
         await CreateAsync("closed");
-        Assert.Equal(HttpStatusCode.NoContent, (await _api.PutAsync("/v1/sequences/closed/periods/2026", """{"closed":true}""")).Status);
+        Assert.Equal(
+            HttpStatusCode.NoContent,
+            (await _api.PutAsync("/v1/sequences/closed/periods/2026", """{"closed":true}""")).Status
+        );
         var refused = await NextAsync("""{"date":"2026-12-31"}""", "closed");
         Assert.Equal((HttpStatusCode.Conflict, "period-closed"), Told(refused));
-        Assert.Contains($"closed on {DateTime.UtcNow:yyyy-}", (string?)refused.Json["detail"], StringComparison.Ordinal);
-        Assert.Equal((HttpStatusCode.NotFound, "no-period"), Told(await _api.PutAsync("/v1/sequences/closed/periods/never", """{"closed":true}""")));
+        Assert.Contains(
+            $"closed on {DateTime.UtcNow:yyyy-}",
+            (string?)refused.Json["detail"],
+            StringComparison.Ordinal
+        );
+        Assert.Equal(
+            (HttpStatusCode.NotFound, "no-period"),
+            Told(await _api.PutAsync("/v1/sequences/closed/periods/never", """{"closed":true}"""))
+        );
     }
 
     [Theory]
@@ -101,11 +152,14 @@ public sealed class RegisterTests(OneMember member) : IClassFixture<OneMember>
         Assert.Contains(says, (string?)answer.Json["detail"], StringComparison.Ordinal);
     }
 
-    private Task<Answer> CreateAsync(string name) => _api.PutAsync($"/v1/sequences/{name}", """{"format":"V-{yyyy}-{id}","period":"year"}""");
+    private Task<Answer> CreateAsync(string name) =>
+        _api.PutAsync($"/v1/sequences/{name}", """{"format":"V-{yyyy}-{id}","period":"year"}""");
 
-    private Task<Answer> NextAsync(string body, string name = "invoices") => _api.SendAsync("POST", $"/v1/sequences/{name}/next", body);
+    private Task<Answer> NextAsync(string body, string name = "invoices") =>
+        _api.SendAsync("POST", $"/v1/sequences/{name}/next", body);
 
-    private Task<Answer> VoidAsync(string number) => _api.SendAsync("POST", "/v1/sequences/voided/void", $$"""{"number":{{number}},"reason":"no, \"paid\""}""");
+    private Task<Answer> VoidAsync(string number) =>
+        _api.SendAsync("POST", "/v1/sequences/voided/void", $$"""{"number":{{number}},"reason":"no, \"paid\""}""");
 
     private static (HttpStatusCode Status, string? Code) Told(Answer answer) => (answer.Status, answer.Code);
 }

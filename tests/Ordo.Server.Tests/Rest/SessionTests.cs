@@ -33,11 +33,26 @@ public sealed class SessionTests(OneMember member) : IClassFixture<OneMember>
     public async Task Creating_and_removing_in_a_session_happen_once_too()
     {
         var session = await OpenAsync();
-        Assert.Equal(HttpStatusCode.Created, (await _api.PutAsync("/v1/sequences/made", "{}", Headers(session, 1, 1))).Status);
-        Assert.Equal(HttpStatusCode.Created, (await _api.PutAsync("/v1/sequences/made", "{}", Headers(session, 1, 1))).Status);
-        Assert.Equal(HttpStatusCode.NoContent, (await _api.DeleteAsync("/v1/sequences/made", Headers(session, 2, 1))).Status);
-        Assert.Equal(HttpStatusCode.NoContent, (await _api.DeleteAsync("/v1/sequences/made", Headers(session, 2, 1))).Status);
-        Assert.Equal(HttpStatusCode.NotFound, (await _api.DeleteAsync("/v1/sequences/made", Headers(session, 3, 1))).Status);
+        Assert.Equal(
+            HttpStatusCode.Created,
+            (await _api.PutAsync("/v1/sequences/made", "{}", Headers(session, 1, 1))).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.Created,
+            (await _api.PutAsync("/v1/sequences/made", "{}", Headers(session, 1, 1))).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.NoContent,
+            (await _api.DeleteAsync("/v1/sequences/made", Headers(session, 2, 1))).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.NoContent,
+            (await _api.DeleteAsync("/v1/sequences/made", Headers(session, 2, 1))).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.NotFound,
+            (await _api.DeleteAsync("/v1/sequences/made", Headers(session, 3, 1))).Status
+        );
     }
 
     [Fact]
@@ -92,10 +107,15 @@ public sealed class SessionTests(OneMember member) : IClassFixture<OneMember>
         var session = await OpenAsync();
         foreach (var left in Headers(session, 1, 1))
         {
-            var answer = await _api.PostAsync("/v1/sequences/together/next", [.. Headers(session, 1, 1).Where(header => header != left)]);
+            var answer = await _api.PostAsync(
+                "/v1/sequences/together/next",
+                [.. Headers(session, 1, 1).Where(header => header != left)]
+            );
             Assert.Equal(HttpStatusCode.BadRequest, answer.Status);
             Assert.Equal(
-                "Ordo-Session, Ordo-Request and Ordo-Lowest-Awaited must be given together, each a whole number from 1 on.", (string?)answer.Json["detail"]);
+                "Ordo-Session, Ordo-Request and Ordo-Lowest-Awaited must be given together, each a whole number from 1 on.",
+                (string?)answer.Json["detail"]
+            );
         }
     }
 
@@ -107,7 +127,12 @@ public sealed class SessionTests(OneMember member) : IClassFixture<OneMember>
     [InlineData("1", "1", "0")]
     public async Task Headers_that_make_no_sense_are_refused(string session, string number, string lowest)
     {
-        var answer = await _api.PostAsync("/v1/sequences/sense/next", ("Ordo-Session", session), ("Ordo-Request", number), ("Ordo-Lowest-Awaited", lowest));
+        var answer = await _api.PostAsync(
+            "/v1/sequences/sense/next",
+            ("Ordo-Session", session),
+            ("Ordo-Request", number),
+            ("Ordo-Lowest-Awaited", lowest)
+        );
         Assert.Equal((HttpStatusCode.BadRequest, "invalid"), (answer.Status, answer.Code));
     }
 

@@ -6,7 +6,8 @@ namespace Ordo.Server.Tests.Rest;
 
 public sealed partial class TopicRoutesTests(OneMember member) : IClassFixture<OneMember>
 {
-    private const string WrongBody = "The body must be a JSON object with at most maxMessages, maxBytes and maxAgeMs, whole numbers, and onlyCovered, true or false, each once.";
+    private const string WrongBody =
+        "The body must be a JSON object with at most maxMessages, maxBytes and maxAgeMs, whole numbers, and onlyCovered, true or false, each once.";
 
     private readonly Api _api = member.Api;
 
@@ -17,7 +18,8 @@ public sealed partial class TopicRoutesTests(OneMember member) : IClassFixture<O
         Assert.Equal((HttpStatusCode.Created, "/v1/topics/news"), (created.Status, created.Header("Location")));
         Assert.Equal(
             """{"name":"news","id":N,"first":1,"last":0,"bytes":0,"limits":{"maxMessages":3,"maxBytes":0,"maxAgeMs":60000,"onlyCovered":false},"checkpoint":0,"readers":{}}""",
-            Id().Replace(created.Text, "\"id\":N"));
+            Id().Replace(created.Text, "\"id\":N")
+        );
         var again = await _api.PutAsync("/v1/topics/news", """{"maxMessages":3,"maxAgeMs":60000}""");
         Assert.Equal((HttpStatusCode.OK, created.Text), (again.Status, again.Text));
         Assert.Equal(created.Text, (await _api.GetAsync("/v1/topics/news")).Text);
@@ -29,7 +31,10 @@ public sealed partial class TopicRoutesTests(OneMember member) : IClassFixture<O
     {
         await _api.PutAsync("/v1/topics/changed", """{"maxMessages":3,"maxBytes":5000}""");
         var changed = await _api.SendAsync("PATCH", "/v1/topics/changed", """{"maxMessages":1}""");
-        Assert.Equal((HttpStatusCode.OK, """{"maxMessages":1,"maxBytes":5000,"maxAgeMs":0,"onlyCovered":false}"""), (changed.Status, changed.Json["limits"]!.ToJsonString()));
+        Assert.Equal(
+            (HttpStatusCode.OK, """{"maxMessages":1,"maxBytes":5000,"maxAgeMs":0,"onlyCovered":false}"""),
+            (changed.Status, changed.Json["limits"]!.ToJsonString())
+        );
         Assert.Equal("unknown-topic", (await _api.SendAsync("PATCH", "/v1/topics/nobody", "{}")).Code);
     }
 
@@ -37,7 +42,10 @@ public sealed partial class TopicRoutesTests(OneMember member) : IClassFixture<O
     [InlineData("[]")]
     [InlineData("""{"maxMessages":"3"}""")]
     [InlineData("""{"maxAge":3}""")]
-    [InlineData("""{"maxMessages":-3}""", "A topic's limits must be 0 (none) or more: messages, bytes, and an age in milliseconds.")]
+    [InlineData(
+        """{"maxMessages":-3}""",
+        "A topic's limits must be 0 (none) or more: messages, bytes, and an age in milliseconds."
+    )]
     public async Task Wrong_limits_are_refused(string body, string detail = WrongBody)
     {
         var answer = await _api.PutAsync("/v1/topics/wrong", body);
@@ -63,15 +71,24 @@ public sealed partial class TopicRoutesTests(OneMember member) : IClassFixture<O
 
         Assert.Equal(["z:B", "z:a", "z:b"], await NamesAsync("?after=z:"));
         Assert.Equal(["z:a"], await NamesAsync("?after=z:B&limit=1&read=local"));
-        Assert.Equal("after is 'a b': A topic name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -", (string?)(await _api.GetAsync("/v1/topics?after=a%20b")).Json["detail"]);
+        Assert.Equal(
+            "after is 'a b': A topic name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -",
+            (string?)(await _api.GetAsync("/v1/topics?after=a%20b")).Json["detail"]
+        );
     }
 
     [Fact]
     public async Task A_reader_is_moved_forth_and_back_by_hand_and_forgotten()
     {
         await _api.PutAsync("/v1/topics/read", "{}");
-        Assert.Equal(HttpStatusCode.NoContent, (await _api.PutAsync("/v1/topics/read/readers/mailer", """{"next":7}""")).Status);
-        Assert.Equal(HttpStatusCode.NoContent, (await _api.PutAsync("/v1/topics/read/readers/mailer", """{"next":4}""")).Status);
+        Assert.Equal(
+            HttpStatusCode.NoContent,
+            (await _api.PutAsync("/v1/topics/read/readers/mailer", """{"next":7}""")).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.NoContent,
+            (await _api.PutAsync("/v1/topics/read/readers/mailer", """{"next":4}""")).Status
+        );
         Assert.Equal("""{"mailer":4}""", (await _api.GetAsync("/v1/topics/read")).Json["readers"]!.ToJsonString());
         Assert.Equal(HttpStatusCode.NoContent, (await _api.DeleteAsync("/v1/topics/read/readers/mailer")).Status);
         Assert.Equal("unknown-reader", (await _api.DeleteAsync("/v1/topics/read/readers/mailer")).Code);
@@ -100,10 +117,15 @@ public sealed partial class TopicRoutesTests(OneMember member) : IClassFixture<O
     [InlineData("GET", "/v1/topics/a%20b/checkpoint")]
     [InlineData("PUT", "/v1/topics/a%20b/checkpoint?offset=1")]
     [InlineData("PUT", "/v1/topics/a/checkpoint")]
-    public async Task What_cannot_be_is_refused_everywhere(string method, string path) => Assert.Equal(HttpStatusCode.BadRequest, (await _api.SendAsync(method, path)).Status);
+    public async Task What_cannot_be_is_refused_everywhere(string method, string path) =>
+        Assert.Equal(HttpStatusCode.BadRequest, (await _api.SendAsync(method, path)).Status);
 
     private async Task<IReadOnlyList<string>> NamesAsync(string query) =>
-        [.. (await _api.GetAsync($"/v1/topics{query}")).Json["topics"]!.AsArray().Select(topic => (string)topic!["name"]!)];
+        [
+            .. (await _api.GetAsync($"/v1/topics{query}")).Json["topics"]!
+                .AsArray()
+                .Select(topic => (string)topic!["name"]!),
+        ];
 
     [GeneratedRegex("\"id\":[0-9]+", RegexOptions.None, matchTimeoutMilliseconds: Patterns.LimitMs)]
     private static partial Regex Id();

@@ -29,8 +29,25 @@ public sealed class TransferTests
 
         using var channel = GrpcChannel.ForAddress(cluster.Api(other).Address);
         var calls = new Protocol.V1.Cluster.ClusterClient(channel);
-        Assert.Equal((uint)third, (await calls.TransferLeaderAsync(new TransferLeaderRequest { To = (uint)third }, cancellationToken: Cancellation)).Leader);
-        Assert.Equal(StatusCode.Unavailable, (await Assert.ThrowsAsync<RpcException>(() => calls.TransferLeaderAsync(new TransferLeaderRequest(), cancellationToken: Cancellation).ResponseAsync)).StatusCode);
+        Assert.Equal(
+            (uint)third,
+            (
+                await calls.TransferLeaderAsync(
+                    new TransferLeaderRequest { To = (uint)third },
+                    cancellationToken: Cancellation
+                )
+            ).Leader
+        );
+        Assert.Equal(
+            StatusCode.Unavailable,
+            (
+                await Assert.ThrowsAsync<RpcException>(() =>
+                    calls
+                        .TransferLeaderAsync(new TransferLeaderRequest(), cancellationToken: Cancellation)
+                        .ResponseAsync
+                )
+            ).StatusCode
+        );
     }
 
     [Theory]

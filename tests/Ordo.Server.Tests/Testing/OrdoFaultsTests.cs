@@ -21,7 +21,9 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
         _ordo.Faults.Refuse(2);
         Assert.Equal(2, _ordo.Faults.Planned);
         Assert.IsNotType<OrdoRefusedException>(await Assert.ThrowsAsync<OrdoNotDoneException>(NextAsync));
-        await Assert.ThrowsAsync<OrdoNotDoneException>(() => Orders.CreateAsync(start: 7, cancellationToken: Cancellation));
+        await Assert.ThrowsAsync<OrdoNotDoneException>(() =>
+            Orders.CreateAsync(start: 7, cancellationToken: Cancellation)
+        );
         Assert.Equal(1, await NextAsync());
     }
 
@@ -51,7 +53,9 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
         _ordo.Faults.LoseAnswers();
         _ordo.Faults.Refuse();
         Assert.Null(await Orders.GetAsync(cancellationToken: Cancellation));
-        await Assert.ThrowsAsync<OrdoUnknownException>(() => Orders.CreateAsync(start: 5, cancellationToken: Cancellation));
+        await Assert.ThrowsAsync<OrdoUnknownException>(() =>
+            Orders.CreateAsync(start: 5, cancellationToken: Cancellation)
+        );
         await Assert.ThrowsAsync<OrdoNotDoneException>(() => Orders.RemoveAsync(Cancellation));
         Assert.Equal(5, await NextAsync());
     }

@@ -29,7 +29,9 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
     [Fact]
     public async Task Many_callers_at_once_get_each_id_once()
     {
-        var ids = await Task.WhenAll(Enumerable.Range(0, 500).Select(_ => Task.Run(() => Orders.NextAsync(Cancellation).AsTask())));
+        var ids = await Task.WhenAll(
+            Enumerable.Range(0, 500).Select(_ => Task.Run(() => Orders.NextAsync(Cancellation).AsTask()))
+        );
         Assert.Equal(Enumerable.Range(1, 500).Select(id => (long)id), ids.Order());
     }
 
@@ -63,7 +65,10 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
     {
         var clock = new FakeTimeProvider(new DateTimeOffset(2031, 5, 1, 12, 0, 0, TimeSpan.Zero));
         await using var ordo = await OrdoTestMember.StartAsync(new OrdoTestOptions { Time = clock });
-        Assert.Equal(clock.GetUtcNow().AddDays(7), (await ordo.Client.Sequence("a").NextAsync(1, "k", Cancellation)).KeyExpires);
+        Assert.Equal(
+            clock.GetUtcNow().AddDays(7),
+            (await ordo.Client.Sequence("a").NextAsync(1, "k", Cancellation)).KeyExpires
+        );
         Assert.Throws<InvalidOperationException>(() => ordo.Advance(TimeSpan.Zero));
         Assert.Throws<ArgumentOutOfRangeException>(() => _ordo.Advance(TimeSpan.FromTicks(-1)));
     }
@@ -80,7 +85,9 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
     [Fact]
     public async Task A_wrong_option_is_told_at_once()
     {
-        await Assert.ThrowsAsync<ArgumentException>(() => OrdoTestMember.StartAsync(new OrdoTestOptions { Timeout = TimeSpan.Zero }));
+        await Assert.ThrowsAsync<ArgumentException>(() =>
+            OrdoTestMember.StartAsync(new OrdoTestOptions { Timeout = TimeSpan.Zero })
+        );
     }
 
     [Fact]

@@ -19,10 +19,14 @@ public sealed class TopicTests : IAsyncLifetime
     public async Task A_message_whose_answer_was_lost_is_found_by_its_key()
     {
         _ordo.Faults.LoseAnswers();
-        await Assert.ThrowsAsync<OrdoUnknownException>(async () => await Scores.PublishAsync("1:0", key: "goal-1", Cancellation));
+        await Assert.ThrowsAsync<OrdoUnknownException>(async () =>
+            await Scores.PublishAsync("1:0", key: "goal-1", Cancellation)
+        );
         Assert.Equal(1, await Scores.PublishAsync("1:0", key: "goal-1", Cancellation));
         _ordo.Faults.Refuse();
-        await Assert.ThrowsAsync<OrdoNotDoneException>(async () => await Scores.PublishAsync("2:0", cancellationToken: Cancellation));
+        await Assert.ThrowsAsync<OrdoNotDoneException>(async () =>
+            await Scores.PublishAsync("2:0", cancellationToken: Cancellation)
+        );
         Assert.Equal(1, (await Scores.GetAsync(cancellationToken: Cancellation))!.Last);
     }
 

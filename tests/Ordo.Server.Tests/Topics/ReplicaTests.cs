@@ -14,8 +14,15 @@ public sealed class ReplicaTests(Clients clients) : IClassFixture<Clients>
     {
         var topic = clients.Of(remote).Topic($"counts-{remote}");
         await using var one = await topic.JoinAsync<Counts>(cancellationToken: Cancellation);
-        await using var other = await clients.Of(!remote).Topic(topic.Name).JoinAsync<Counts>(cancellationToken: Cancellation);
-        var totals = await Task.WhenAll(Enumerable.Range(0, 50).Select(index => (index % 2 == 0 ? one : other).SubmitAsync(new Counted("a", 1), Cancellation)));
+        await using var other = await clients
+            .Of(!remote)
+            .Topic(topic.Name)
+            .JoinAsync<Counts>(cancellationToken: Cancellation);
+        var totals = await Task.WhenAll(
+            Enumerable
+                .Range(0, 50)
+                .Select(index => (index % 2 == 0 ? one : other).SubmitAsync(new Counted("a", 1), Cancellation))
+        );
         Assert.Equal(Enumerable.Range(1, 50), totals.Order());
         await one.SyncAsync(Cancellation);
         await other.SyncAsync(Cancellation);
@@ -33,7 +40,9 @@ public sealed class ReplicaTests(Clients clients) : IClassFixture<Clients>
             await first.SubmitAsync(new Counted("a", 1), Cancellation);
         }
 
-        await Until.TrueAsync("the first messages go", async () => (await topic.GetAsync(cancellationToken: Cancellation))!.First > 1); // The first messages are gone, and two checkpoints stand for them.
+        await Until.TrueAsync("the first messages go", async () =>
+            (await topic.GetAsync(cancellationToken: Cancellation))!.First > 1
+        ); // The first messages are gone, and two checkpoints stand for them.
         await using var late = await topic.JoinAsync<Counts>(options, Cancellation);
         Assert.Equal(100, late.Read(state => state.All["a"]));
         Assert.Equal(100, late.Offset);
@@ -45,7 +54,9 @@ public sealed class ReplicaTests(Clients clients) : IClassFixture<Clients>
         var topic = clients.Remote.Topic("stops");
         await using var one = await topic.JoinAsync<Counts>(cancellationToken: Cancellation);
         Assert.Equal(5, await one.SubmitAsync(new Counted("a", 5), Cancellation));
-        var unknown = await Assert.ThrowsAsync<OrdoUnknownException>(() => one.SubmitAsync(new Counted("a", -1), Cancellation));
+        var unknown = await Assert.ThrowsAsync<OrdoUnknownException>(() =>
+            one.SubmitAsync(new Counted("a", -1), Cancellation)
+        );
         Assert.Contains("stands still at offset 2: No negative counts.", unknown.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<OrdoRefusedException>(() => one.SubmitAsync(new Counted("a", 1), Cancellation));
         await using var other = await topic.JoinAsync<Counts>(cancellationToken: Cancellation);
@@ -65,13 +76,20 @@ public sealed class ReplicaTests(Clients clients) : IClassFixture<Clients>
         var topic = clients.Embedded.Topic("versions");
         await using var one = await topic.JoinAsync<Counts>(cancellationToken: Cancellation);
         await topic.PublishAsync("""{"name":"a","by":1,"reason":"new"}""", cancellationToken: Cancellation);
-        await Until.TrueAsync("it says what it does not know", async () => (await Record.ExceptionAsync(() => one.SyncAsync(Cancellation)))?.Message.Contains("reason", StringComparison.Ordinal) == true);
+        await Until.TrueAsync("it says what it does not know", async () =>
+            (await Record.ExceptionAsync(() => one.SyncAsync(Cancellation)))?.Message.Contains(
+                "reason",
+                StringComparison.Ordinal
+            ) == true
+        );
     }
 
     [Fact]
     public async Task A_state_that_cannot_be_saved_goes_on_all_the_same()
     {
-        await using var pairs = await clients.Embedded.Topic("unsaved").JoinAsync<Pairs>(new ReplicaOptions { CheckpointEvery = 2 }, Cancellation);
+        await using var pairs = await clients
+            .Embedded.Topic("unsaved")
+            .JoinAsync<Pairs>(new ReplicaOptions { CheckpointEvery = 2 }, Cancellation);
         for (var count = 1; count <= 20; count++)
         {
             Assert.Equal(count, await pairs.SubmitAsync(new Counted("a", count), Cancellation));
@@ -113,7 +131,9 @@ public sealed class ReplicaTests(Clients clients) : IClassFixture<Clients>
         var topic = clients.Embedded.Topic("trimmed");
         await topic.CreateAsync(new TopicLimits(MaxMessages: 1), Cancellation);
         await topic.PublishAsync([new("1"u8.ToArray()), new("2"u8.ToArray())], cancellationToken: Cancellation);
-        var refused = await Assert.ThrowsAsync<OrdoRefusedException>(() => topic.JoinAsync<Counts>(cancellationToken: Cancellation));
+        var refused = await Assert.ThrowsAsync<OrdoRefusedException>(() =>
+            topic.JoinAsync<Counts>(cancellationToken: Cancellation)
+        );
         Assert.Contains("OnlyCovered", refused.Message, StringComparison.Ordinal);
     }
 

@@ -15,7 +15,13 @@ public sealed class TopicTests(Clients clients) : IClassFixture<Clients>
     {
         var topic = clients.Of(remote).Topic($"order-{remote}");
         Assert.Equal(1, await topic.PublishAsync("one", cancellationToken: Cancellation));
-        Assert.Equal(new IdRange(2, 3), await topic.PublishAsync([new(new byte[] { 1 }), new(new byte[] { 2 }, "x/y")], cancellationToken: Cancellation));
+        Assert.Equal(
+            new IdRange(2, 3),
+            await topic.PublishAsync(
+                [new(new byte[] { 1 }), new(new byte[] { 2 }, "x/y")],
+                cancellationToken: Cancellation
+            )
+        );
         var messages = topic.ReadAsync(cancellationToken: Cancellation).GetAsyncEnumerator(Cancellation);
         await using var end = messages;
         Assert.Equal(("one", "text/plain", 1L), Shown(await NextAsync(messages)));
@@ -39,7 +45,9 @@ public sealed class TopicTests(Clients clients) : IClassFixture<Clients>
         var first = await topic.PublishAsync([new("a"u8.ToArray())], "k", Cancellation);
         var again = await topic.PublishAsync([new("a"u8.ToArray())], "k", Cancellation);
         Assert.Equal((1, 1, true), (first.First, again.First, again.Repeated));
-        var refused = await Assert.ThrowsAsync<OrdoRefusedException>(async () => await topic.PublishAsync([new("b"u8.ToArray())], "k", Cancellation));
+        var refused = await Assert.ThrowsAsync<OrdoRefusedException>(async () =>
+            await topic.PublishAsync([new("b"u8.ToArray())], "k", Cancellation)
+        );
         Assert.Equal(OrdoRefusal.KeyReused, refused.Refusal);
     }
 
@@ -51,27 +59,55 @@ public sealed class TopicTests(Clients clients) : IClassFixture<Clients>
         var client = clients.Of(remote);
         var topic = client.Topic($"admin-{remote}", mustExist: true);
         Assert.Null(await topic.GetAsync(cancellationToken: Cancellation));
-        Assert.Equal(OrdoRefusal.UnknownTopic, (await Assert.ThrowsAsync<OrdoRefusedException>(async () => await topic.PublishAsync("x", cancellationToken: Cancellation))).Refusal);
-        Assert.Equal(OrdoRefusal.UnknownTopic, (await Assert.ThrowsAsync<OrdoRefusedException>(async () => await NextAsync(topic.ReadAsync(cancellationToken: Cancellation).GetAsyncEnumerator(Cancellation)))).Refusal);
+        Assert.Equal(
+            OrdoRefusal.UnknownTopic,
+            (
+                await Assert.ThrowsAsync<OrdoRefusedException>(async () =>
+                    await topic.PublishAsync("x", cancellationToken: Cancellation)
+                )
+            ).Refusal
+        );
+        Assert.Equal(
+            OrdoRefusal.UnknownTopic,
+            (
+                await Assert.ThrowsAsync<OrdoRefusedException>(async () =>
+                    await NextAsync(topic.ReadAsync(cancellationToken: Cancellation).GetAsyncEnumerator(Cancellation))
+                )
+            ).Refusal
+        );
         var limits = new TopicLimits(MaxMessages: 2, MaxAge: TimeSpan.FromDays(1));
         var created = await topic.CreateAsync(limits, Cancellation);
         Assert.Equal((topic.Name, 1, 0, limits), (created.Name, created.First, created.Last, created.Limits));
         Assert.Equal(created.Id, (await topic.CreateAsync(limits, Cancellation)).Id);
-        Assert.Equal(OrdoRefusal.Differs, (await Assert.ThrowsAsync<OrdoRefusedException>(() => topic.CreateAsync(cancellationToken: Cancellation))).Refusal);
-        Assert.Equal(new TopicLimits(MaxMessages: 3), (await topic.SetLimitsAsync(new TopicLimits(MaxMessages: 3), Cancellation)).Limits);
+        Assert.Equal(
+            OrdoRefusal.Differs,
+            (
+                await Assert.ThrowsAsync<OrdoRefusedException>(() => topic.CreateAsync(cancellationToken: Cancellation))
+            ).Refusal
+        );
+        Assert.Equal(
+            new TopicLimits(MaxMessages: 3),
+            (await topic.SetLimitsAsync(new TopicLimits(MaxMessages: 3), Cancellation)).Limits
+        );
 
         for (var message = 0; message < 5; message++)
         {
             await topic.PublishAsync($"{message}", cancellationToken: Cancellation);
         }
 
-        var gone = await Assert.ThrowsAsync<OrdoHistoryGoneException>(async () => await NextAsync(topic.ReadAsync(1, Cancellation).GetAsyncEnumerator(Cancellation)));
+        var gone = await Assert.ThrowsAsync<OrdoHistoryGoneException>(async () =>
+            await NextAsync(topic.ReadAsync(1, Cancellation).GetAsyncEnumerator(Cancellation))
+        );
         Assert.Equal((0, new TopicPlace(3, created.Id)), (gone.Checkpoint, gone.Next));
-        Assert.Contains(await client.ListTopicsAsync(cancellationToken: Cancellation).ToListAsync(Cancellation), each => each.Name == topic.Name && each is { First: 3, Last: 5 });
+        Assert.Contains(await client.ListTopicsAsync(cancellationToken: Cancellation).ToListAsync(Cancellation), each =>
+            each.Name == topic.Name && each is { First: 3, Last: 5 }
+        );
         Assert.True(await topic.RemoveAsync(Cancellation));
         Assert.False(await topic.RemoveAsync(Cancellation));
         Assert.NotEqual(created.Id, (await topic.CreateAsync(cancellationToken: Cancellation)).Id);
-        await Assert.ThrowsAsync<OrdoHistoryGoneException>(async () => await NextAsync(topic.ReadAsync(gone.Next, Cancellation).GetAsyncEnumerator(Cancellation)));
+        await Assert.ThrowsAsync<OrdoHistoryGoneException>(async () =>
+            await NextAsync(topic.ReadAsync(gone.Next, Cancellation).GetAsyncEnumerator(Cancellation))
+        );
     }
 
     [Theory]
@@ -80,7 +116,10 @@ public sealed class TopicTests(Clients clients) : IClassFixture<Clients>
     public async Task A_reader_with_a_name_goes_on_where_it_left_off(bool remote)
     {
         var topic = clients.Of(remote).Topic($"readers-{remote}");
-        await topic.PublishAsync([.. Enumerable.Range(1, 5).Select(number => new NewMessage(BitConverter.GetBytes(number)))], cancellationToken: Cancellation);
+        await topic.PublishAsync(
+            [.. Enumerable.Range(1, 5).Select(number => new NewMessage(BitConverter.GetBytes(number)))],
+            cancellationToken: Cancellation
+        );
         Assert.Equal("1 2 3", await TakeAsync(topic, 3));
         Assert.Equal("3 4", await TakeAsync(topic, 2)); // The last one was not done with: nobody had asked for the next.
         Assert.Equal(4, (await topic.GetAsync(cancellationToken: Cancellation))!.Readers["billing"]);
@@ -103,8 +142,18 @@ public sealed class TopicTests(Clients clients) : IClassFixture<Clients>
         var found = await topic.GetCheckpointAsync(Cancellation);
         Assert.Equal((2, 3), (found!.Offset, found.Next.Next));
         Assert.True(state.AsSpan().SequenceEqual(found.State.Span));
-        Assert.Equal(OrdoRefusal.CheckpointOld, (await Assert.ThrowsAsync<OrdoRefusedException>(() => topic.CheckpointAsync(1, state, Cancellation))).Refusal);
-        Assert.Equal(OrdoRefusal.NoMessage, (await Assert.ThrowsAsync<OrdoRefusedException>(() => topic.CheckpointAsync(3, state, Cancellation))).Refusal);
+        Assert.Equal(
+            OrdoRefusal.CheckpointOld,
+            (
+                await Assert.ThrowsAsync<OrdoRefusedException>(() => topic.CheckpointAsync(1, state, Cancellation))
+            ).Refusal
+        );
+        Assert.Equal(
+            OrdoRefusal.NoMessage,
+            (
+                await Assert.ThrowsAsync<OrdoRefusedException>(() => topic.CheckpointAsync(3, state, Cancellation))
+            ).Refusal
+        );
     }
 
     [Theory]
@@ -114,15 +163,29 @@ public sealed class TopicTests(Clients clients) : IClassFixture<Clients>
     {
         var topic = clients.Of(remote).Topic($"large-{remote}");
         var sizes = Enumerable.Range(0, 40).Select(index => index % 10 == 0 ? 1_000_000 : index * 1000).ToList();
-        var offsets = await Task.WhenAll(sizes.Select(size => topic.PublishAsync(new byte[size], cancellationToken: Cancellation).AsTask()));
+        var offsets = await Task.WhenAll(
+            sizes.Select(size => topic.PublishAsync(new byte[size], cancellationToken: Cancellation).AsTask())
+        );
         Assert.Equal(Enumerable.Range(1, 40).Select(offset => (long)offset), offsets.Order());
         var read = await topic.ReadAsync(cancellationToken: Cancellation).Take(40).ToListAsync(Cancellation);
-        Assert.Equal(offsets.Zip(sizes).OrderBy(each => each.First).Select(each => each.Second), read.Select(message => message.Data.Length));
-        await Assert.ThrowsAsync<ArgumentException>(async () => await topic.PublishAsync(new byte[1_000_001], cancellationToken: Cancellation));
+        Assert.Equal(
+            offsets.Zip(sizes).OrderBy(each => each.First).Select(each => each.Second),
+            read.Select(message => message.Data.Length)
+        );
+        await Assert.ThrowsAsync<ArgumentException>(async () =>
+            await topic.PublishAsync(new byte[1_000_001], cancellationToken: Cancellation)
+        );
     }
 
     private static async Task<string> TakeAsync(ITopic topic, int count) =>
-        string.Join(' ', await topic.ReadAsync("billing", Cancellation).Take(count).Select(message => BitConverter.ToInt32(message.Data.Span)).ToListAsync(Cancellation));
+        string.Join(
+            ' ',
+            await topic
+                .ReadAsync("billing", Cancellation)
+                .Take(count)
+                .Select(message => BitConverter.ToInt32(message.Data.Span))
+                .ToListAsync(Cancellation)
+        );
 
     private static async Task<TopicMessage> NextAsync(IAsyncEnumerator<TopicMessage> messages)
     {
@@ -130,5 +193,6 @@ public sealed class TopicTests(Clients clients) : IClassFixture<Clients>
         return messages.Current;
     }
 
-    private static (string, string, long) Shown(TopicMessage message) => (message.Text.ToString(CultureInfo.InvariantCulture), message.Type, message.Offset);
+    private static (string, string, long) Shown(TopicMessage message) =>
+        (message.Text.ToString(CultureInfo.InvariantCulture), message.Type, message.Offset);
 }

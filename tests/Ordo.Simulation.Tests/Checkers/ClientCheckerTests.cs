@@ -101,7 +101,9 @@ public sealed class ClientCheckerTests
         Assert.Equal(1ul, once.Told("a", "k", Gave(1, 1) with { Repeated = true }).Position);
         Breaks(nameof(ExactlyOnce), () => once.Told("a", "k", Gave(2, 2)));
         Breaks(nameof(ExactlyOnce), () => once.Executed(Executed(4, Keyed, 2, 2)));
-        Breaks(nameof(ExactlyOnce), () => once.Executed(Executed(5, Keyed, result: Gave(7, 7) with { Repeated = true })));
+        Breaks(nameof(ExactlyOnce), () =>
+            once.Executed(Executed(5, Keyed, result: Gave(7, 7) with { Repeated = true }))
+        );
         Breaks(nameof(ExactlyOnce), () => once.KeyRefused("a", "other"));
     }
 

@@ -28,8 +28,12 @@ public sealed class NumberCheckerTests
     public void A_number_in_a_closed_year_and_a_void_one_that_is_given_again_are_seen()
     {
         _numbers.Executed(Executed(2, new VoidNumberCommand("i", "2026-1", "x"), result: Given(1, LastDay)));
-        Breaks(Checker, () => _numbers.Executed(Executed(3, new VoidNumberCommand("i", "2026-1", "x"), result: Given(1, LastDay))));
-        Breaks(Checker, () => _numbers.Executed(Executed(3, Asked, result: Given(1, LastDay) with { KeyRepeated = true })));
+        Breaks(Checker, () =>
+            _numbers.Executed(Executed(3, new VoidNumberCommand("i", "2026-1", "x"), result: Given(1, LastDay)))
+        );
+        Breaks(Checker, () =>
+            _numbers.Executed(Executed(3, Asked, result: Given(1, LastDay) with { KeyRepeated = true }))
+        );
         _numbers.Executed(Executed(3, new ClosePeriodCommand("i", "2026"), result: CommandResult.Of(CommandStatus.Ok)));
         Breaks(Checker, () => _numbers.Executed(Executed(4, Asked, result: Given(2, LastDay))));
     }
@@ -47,7 +51,14 @@ public sealed class NumberCheckerTests
     }
 
     private static CommandResult Given(long id, DateOnly date) =>
-        new() { Status = CommandStatus.Ok, First = id, Last = id, Step = 1, Form = new PrintedForm(date, $"{date.Year}-", 1, "") };
+        new()
+        {
+            Status = CommandStatus.Ok,
+            First = id,
+            Last = id,
+            Step = 1,
+            Form = new PrintedForm(date, $"{date.Year}-", 1, ""),
+        };
 
     private static NumberView View(string? reason) => new("2026", 1, "2026-1", LastDay, 0, "k", 0, reason);
 }

@@ -59,7 +59,9 @@ public sealed class RaftCheckerTests
         committed.BecomesLeader(M2, new Term(2), cutOff: default, _ => new Term(1));
         committed.BecomesLeader(M2, new Term(2), cutOff: new LogIndex(1), _ => null);
         Breaks(nameof(CommittedNeverLost), () => committed.BecomesLeader(M3, new Term(3), cutOff: default, _ => null));
-        Breaks(nameof(CommittedNeverLost), () => committed.BecomesLeader(M3, new Term(3), cutOff: default, _ => new Term(2)));
+        Breaks(nameof(CommittedNeverLost), () =>
+            committed.BecomesLeader(M3, new Term(3), cutOff: default, _ => new Term(2))
+        );
     }
 
     [Fact]
@@ -67,11 +69,15 @@ public sealed class RaftCheckerTests
     {
         var flushed = new FlushedOnMajority();
         flushed.Flushed(M1, default, [Entry(1, term: 1), Entry(2, term: 1)]);
-        Breaks(nameof(FlushedOnMajority), () => flushed.Delivered(M1, new LogIndex(1), new Term(1), [new Membership(Three)]));
+        Breaks(nameof(FlushedOnMajority), () =>
+            flushed.Delivered(M1, new LogIndex(1), new Term(1), [new Membership(Three)])
+        );
         flushed.Flushed(M2, default, [Entry(1, term: 1)]);
         flushed.Delivered(M1, new LogIndex(1), new Term(1), [new Membership(Three)]);
         flushed.Flushed(M2, default, [Entry(1, term: 2)]);
-        Breaks(nameof(FlushedOnMajority), () => flushed.Delivered(M1, new LogIndex(1), new Term(1), [new Membership(Three)]));
+        Breaks(nameof(FlushedOnMajority), () =>
+            flushed.Delivered(M1, new LogIndex(1), new Term(1), [new Membership(Three)])
+        );
         flushed.Installed(M3, new LogIndex(2));
         flushed.Delivered(M1, new LogIndex(2), new Term(1), [new Membership(Three)]);
     }

@@ -61,7 +61,9 @@ public sealed class TopicCheckerTests
         var gone = new TopicPage(TopicPageKind.HistoryGone, 1, []) { Next = new TopicPlace(1, 4), Checkpoint = 3 };
         HistoryKept.ToldGone(new TopicPlace(1, 1), gone, Topic(first: 2));
         Breaks(nameof(HistoryKept), () => HistoryKept.ToldGone(new TopicPlace(1, 2), gone, Topic(first: 2)));
-        Breaks(nameof(HistoryKept), () => HistoryKept.ToldGone(new TopicPlace(1, 1), gone with { Checkpoint = 2 }, Topic(first: 2)));
+        Breaks(nameof(HistoryKept), () =>
+            HistoryKept.ToldGone(new TopicPlace(1, 1), gone with { Checkpoint = 2 }, Topic(first: 2))
+        );
     }
 
     [Fact]
@@ -94,9 +96,18 @@ public sealed class TopicCheckerTests
 
     private static TopicView Topic(long first) => new("t", 1, first, 9, 0, default, 0, new Dictionary<string, long>());
 
-    private static TopicPage Page(long first, params string[] messages) => new(
-        TopicPageKind.Messages, 1, [.. messages.Select((message, place) => new StoredMessage(first + place, 0, "", Encoding.ASCII.GetBytes(message), Skipped: false))])
-    {
-        Next = new TopicPlace(1, first + messages.Length),
-    };
+    private static TopicPage Page(long first, params string[] messages) =>
+        new(
+            TopicPageKind.Messages,
+            1,
+            [
+                .. messages.Select(
+                    (message, place) =>
+                        new StoredMessage(first + place, 0, "", Encoding.ASCII.GetBytes(message), Skipped: false)
+                ),
+            ]
+        )
+        {
+            Next = new TopicPlace(1, first + messages.Length),
+        };
 }

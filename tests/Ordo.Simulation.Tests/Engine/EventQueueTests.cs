@@ -17,9 +17,7 @@ public sealed class EventQueueTests
             events.At(new Instant(5), () => seen.Add("overdue"));
             events.After(TimeSpan.FromMicroseconds(10), () => seen.Add("as late, arrived later"));
         });
-        while (events.RunNext(new Instant(100)))
-        {
-        }
+        while (events.RunNext(new Instant(100))) { }
 
         Assert.Equal(["early", "overdue", "late", "as late, arrived later"], seen);
         Assert.Equal(4, events.Executed);

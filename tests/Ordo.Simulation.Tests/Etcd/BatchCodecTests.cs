@@ -12,22 +12,26 @@ public sealed class BatchCodecTests
         select bytes;
 
     [Fact]
-    public void What_is_written_is_read() => Prop.ForAll(Command.ArrayOf().ToArbitrary(), Gen.Choose(0, int.MaxValue).ToArbitrary(), (commands, age) =>
-    {
-        List<ReadOnlyMemory<byte>> read = [];
-        Assert.True(BatchCodec.TryRead(BatchCodec.Write(age, Queued(commands)), out var readAge, read));
-        Assert.Equal(age, readAge);
-        Assert.Equal(commands, read.Select(command => command.ToArray()));
-    }).CheckWithTestSeed();
+    public void What_is_written_is_read() =>
+        Prop.ForAll(Command.ArrayOf().ToArbitrary(), Gen.Choose(0, int.MaxValue).ToArbitrary(), (commands, age) =>
+            {
+                List<ReadOnlyMemory<byte>> read = [];
+                Assert.True(BatchCodec.TryRead(BatchCodec.Write(age, Queued(commands)), out var readAge, read));
+                Assert.Equal(age, readAge);
+                Assert.Equal(commands, read.Select(command => command.ToArray()));
+            })
+            .CheckWithTestSeed();
 
     [Fact]
-    public void No_damage_makes_it_throw() => Prop.ForAll(Command.ArrayOf().ToArbitrary(), Gen.Choose(0, 1 << 24).ToArbitrary(), (commands, damage) =>
-    {
-        var value = BatchCodec.Write(ageMs: 1, Queued(commands)).ToArray();
-        value[(damage >> 8) % value.Length] = (byte)damage;
-        BatchCodec.TryRead(value, out _, []);
-        BatchCodec.TryRead(value.AsMemory(0, damage % value.Length), out _, []);
-    }).CheckWithTestSeed();
+    public void No_damage_makes_it_throw() =>
+        Prop.ForAll(Command.ArrayOf().ToArbitrary(), Gen.Choose(0, 1 << 24).ToArbitrary(), (commands, damage) =>
+            {
+                var value = BatchCodec.Write(ageMs: 1, Queued(commands)).ToArray();
+                value[(damage >> 8) % value.Length] = (byte)damage;
+                BatchCodec.TryRead(value, out _, []);
+                BatchCodec.TryRead(value.AsMemory(0, damage % value.Length), out _, []);
+            })
+            .CheckWithTestSeed();
 
     [Theory]
     [InlineData(600_000, 3, 1)] // What etcd takes in one request.
@@ -40,5 +44,6 @@ public sealed class BatchCodecTests
         Assert.Equal(commands - taken, waiting.Count);
     }
 
-    private static Queue<ReadOnlyMemory<byte>> Queued(IEnumerable<byte[]> commands) => new(commands.Select(command => (ReadOnlyMemory<byte>)command));
+    private static Queue<ReadOnlyMemory<byte>> Queued(IEnumerable<byte[]> commands) =>
+        new(commands.Select(command => (ReadOnlyMemory<byte>)command));
 }

@@ -5,7 +5,9 @@ using Ordo.State;
 
 namespace Ordo.Carriers.Etcd.Tests;
 
-/// <summary>What the simulator's worlds do not bring about: copies of a member, and strangers below the prefix.</summary>
+/// <summary>
+/// What the simulator's worlds do not bring about: copies of a member, and strangers below the prefix.
+/// </summary>
 public sealed class EtcdLeaderTests
 {
     private const ulong Boot = 5;
@@ -26,7 +28,11 @@ public sealed class EtcdLeaderTests
             Assert.NotEqual(first.Name, Take(copy, "orders", underWay).Name); // So neither overwrites the other.
         }
 
-        Assert.Contains("Another process orders as member 1", Assert.Throws<MemberInvariantException>(() => copy.Deliver([first], Now)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "Another process orders as member 1",
+            Assert.Throws<MemberInvariantException>(() => copy.Deliver([first], Now)).Message,
+            StringComparison.Ordinal
+        );
         Assert.Empty(copy.Messages);
         original.Deliver([first], Now);
         Assert.Equal(2, Assert.IsType<AppendRequest>(Assert.Single(original.Messages)).Entries.Length);
@@ -37,7 +43,9 @@ public sealed class EtcdLeaderTests
     {
         var (earlier, later) = (Begin(), Begin(Boot + 1));
         later.Deliver([Take(earlier, "invoices", commands: 1)], Now);
-        Assert.Throws<MemberInvariantException>(() => earlier.Deliver([Take(later, "invoices", commands: 1, Boot + 1)], Now));
+        Assert.Throws<MemberInvariantException>(() =>
+            earlier.Deliver([Take(later, "invoices", commands: 1, Boot + 1)], Now)
+        );
     }
 
     [Fact]
@@ -45,7 +53,11 @@ public sealed class EtcdLeaderTests
     {
         var leader = Begin();
         var changed = Take(leader, "invoices", commands: 1) with { Value = Take(Begin(), "orders", commands: 1).Value };
-        Assert.Contains("was not written by this version of Ordo", Assert.Throws<MemberInvariantException>(() => leader.Deliver([changed], Now)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "was not written by this version of Ordo",
+            Assert.Throws<MemberInvariantException>(() => leader.Deliver([changed], Now)).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -65,7 +77,10 @@ public sealed class EtcdLeaderTests
 
     private static EtcdLeader Begin(ulong boot = Boot)
     {
-        var leader = new EtcdLeader(Self, new Recovered(RaftRecovery.Empty, new OrdoState(), new Incarnation(boot, Record: 1), MemberNotes.None));
+        var leader = new EtcdLeader(
+            Self,
+            new Recovered(RaftRecovery.Empty, new OrdoState(), new Incarnation(boot, Record: 1), MemberNotes.None)
+        );
         leader.Age.Hear(1000, Now, Now);
         return leader;
     }
@@ -80,7 +95,13 @@ public sealed class EtcdLeaderTests
         ReadOnlyMemory<byte> Command(int number)
         {
             var writer = new ByteWriter();
-            CommandCodec.Encode(writer, new Origin(Self, boot, (ulong)number), timeMs: 0, session: null, new NextCommand(sequence));
+            CommandCodec.Encode(
+                writer,
+                new Origin(Self, boot, (ulong)number),
+                timeMs: 0,
+                session: null,
+                new NextCommand(sequence)
+            );
             return writer.WrittenMemory;
         }
     }

@@ -4,7 +4,9 @@ using Ordo.Simulation;
 
 namespace Ordo.Carriers.Etcd.Tests;
 
-/// <summary>What an etcd does for the members of a simulated world: it keeps keys, and has no majority now and then.</summary>
+/// <summary>
+/// What an etcd does for the members of a simulated world: it keeps keys, and has no majority now and then.
+/// </summary>
 internal sealed class SimulatedEtcd
 {
     private static readonly TimeSpan LeaseFor = TimeSpan.FromSeconds(5);
@@ -24,9 +26,16 @@ internal sealed class SimulatedEtcd
     {
         _world = new World(seed, profile, carrier: (process, recovered) => new Connection(this, process, recovered));
         _random = _world.RandomFor("etcd");
-        for (var at = TimeSpan.FromSeconds(2); at < TimeSpan.FromSeconds(48); at += _random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15)))
+        for (
+            var at = TimeSpan.FromSeconds(2);
+            at < TimeSpan.FromSeconds(48);
+            at += _random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15))
+        )
         {
-            _world.Events.After(at, () => _silentUntil = _world.Events.Now + _random.Between(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(2)));
+            _world.Events.After(at, () =>
+                _silentUntil =
+                    _world.Events.Now + _random.Between(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(2))
+            );
         }
     }
 
@@ -41,20 +50,25 @@ internal sealed class SimulatedEtcd
     /// <summary>How many puts arrived when their key had been written already.</summary>
     public long Overwritten { get; private set; }
 
-    /// <summary>Lets something reach etcd, and its answer come back. One of both may be lost, or there is no majority: then it is tried again.</summary>
+    /// <summary>
+    /// Lets something reach etcd, and its answer come back. One of both may be lost, or there is no majority: then it
+    /// is tried again.
+    /// </summary>
     private void Ask(MemberProcess process, Func<Action> ask) => process.Later(_world.ClientDelay(), () =>
-    {
-        var isSilent = _world.Events.Now < _silentUntil;
-        var answer = isSilent ? null : ask();
-        if (answer is not null && !_random.Chance(0.02))
         {
-            process.Later(_world.ClientDelay() + _random.Between(TimeSpan.Zero, _world.Profile.Flush.Max), answer);
-        }
-        else
-        {
-            process.Later(_random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(500)), () => Ask(process, ask));
-        }
-    });
+            var isSilent = _world.Events.Now < _silentUntil;
+            var answer = isSilent ? null : ask();
+            if (answer is not null && !_random.Chance(0.02))
+            {
+                process.Later(_world.ClientDelay() + _random.Between(TimeSpan.Zero, _world.Profile.Flush.Max), answer);
+            }
+            else
+            {
+                process.Later(_random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(500)), () =>
+                    Ask(process, ask)
+                );
+            }
+        });
 
     private void Put(string name, ReadOnlyMemory<byte> value)
     {
@@ -64,8 +78,18 @@ internal sealed class SimulatedEtcd
         Overwritten += before is null ? 0 : 1;
     }
 
-    private KeysRead Read(List<KeyRange> ranges) => new(
-        Revision, [.. _log.Values.Where(key => ranges.Exists(range => string.CompareOrdinal(range.From, key.Name) <= 0 && string.CompareOrdinal(key.Name, range.Before) < 0))]);
+    private KeysRead Read(List<KeyRange> ranges) =>
+        new(
+            Revision,
+            [
+                .. _log.Values.Where(key =>
+                    ranges.Exists(range =>
+                        string.CompareOrdinal(range.From, key.Name) <= 0
+                        && string.CompareOrdinal(key.Name, range.Before) < 0
+                    )
+                ),
+            ]
+        );
 
     /// <summary>Removes what all durable snapshots cover; a name that is gone is new again.</summary>
     private void Trim()
@@ -91,7 +115,15 @@ internal sealed class SimulatedEtcd
             (_etcd, _process) = (etcd, process);
             _leader = new EtcdLeader(process.Self, recovered);
             _read = _leader.Revision - 1;
-            process.Post(new GreetedInput(process.HelloTo(Formation.Carrier) with { From = Formation.Carrier, Level = int.MaxValue }));
+            process.Post(
+                new GreetedInput(
+                    process.HelloTo(Formation.Carrier) with
+                    {
+                        From = Formation.Carrier,
+                        Level = int.MaxValue,
+                    }
+                )
+            );
             _etcd.Ask(process, Register);
         }
 
@@ -129,7 +161,10 @@ internal sealed class SimulatedEtcd
             _etcd._clockMs = _etcd._clockMs > 0 ? _etcd._clockMs : _process.Host.Clock.WallMs(_etcd._world.Events.Now);
             if (!_leader.GoesOnWith(_etcd._puts.Find(put => put.Created >= _leader.Revision)))
             {
-                throw new Violation("EtcdIsWhole", $"M{_process.Id} does not find what it had last, at revision {_leader.Revision}");
+                throw new Violation(
+                    "EtcdIsWhole",
+                    $"M{_process.Id} does not find what it had last, at revision {_leader.Revision}"
+                );
             }
 
             return () =>
@@ -140,7 +175,9 @@ internal sealed class SimulatedEtcd
             };
         }
 
-        /// <summary>Some of what is new, or all of it, a moment later: watches lag, break, and go on where they were.</summary>
+        /// <summary>
+        /// Some of what is new, or all of it, a moment later: watches lag, break, and go on where they were.
+        /// </summary>
         private void Watch()
         {
             var most = _etcd._random.Chance(0.5) ? int.MaxValue : _etcd._random.Below(5);
@@ -149,7 +186,13 @@ internal sealed class SimulatedEtcd
             _read = news.LastOrDefault()?.Changed ?? _read;
             Tell();
             Pump();
-            _process.Later(_etcd._random.Between(TimeSpan.FromMicroseconds(100), TimeSpan.FromMilliseconds(_etcd._random.Chance(0.02) ? 1000 : 5)), Watch);
+            _process.Later(
+                _etcd._random.Between(
+                    TimeSpan.FromMicroseconds(100),
+                    TimeSpan.FromMilliseconds(_etcd._random.Chance(0.02) ? 1000 : 5)
+                ),
+                Watch
+            );
         }
 
         private void Pump()
@@ -162,7 +205,9 @@ internal sealed class SimulatedEtcd
             if (_etcd._random.Chance(0.05))
             {
                 // The first try hangs somewhere, and may outlive the second, the key, and the process.
-                _etcd._world.Events.After(_etcd._random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(8)), () => _etcd.Put(name, value));
+                _etcd._world.Events.After(_etcd._random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(8)), () =>
+                    _etcd.Put(name, value)
+                );
             }
 
             _etcd.Ask(_process, () =>
@@ -177,47 +222,54 @@ internal sealed class SimulatedEtcd
         }
 
         private void Beat() => _etcd.Ask(_process, () => () =>
-        {
-            _leader.Beat();
-            Tell();
-            _process.Later(BeatEvery, Beat);
-        });
+                {
+                    _leader.Beat();
+                    Tell();
+                    _process.Later(BeatEvery, Beat);
+                });
 
-        /// <summary>Whoever holds the lease makes the age; and members hear of each other, and tell what may go.</summary>
+        /// <summary>
+        /// Whoever holds the lease makes the age; and members hear of each other, and tell what may go.
+        /// </summary>
         private void Tend() => _etcd.Ask(_process, () =>
-        {
-            var now = _etcd._world.Events.Now;
-            if (_etcd._holder == this || now >= _etcd._heldUntil)
             {
-                (_etcd._holder, _etcd._heldUntil) = (this, now + LeaseFor);
-            }
-
-            var holds = _etcd._holder == this;
-            var (clockMs, askedAt) = (_etcd._clockMs, _process.Now);
-            _etcd._covered[_process.Id] = Math.Max(_etcd._covered[_process.Id], _leader.Covered);
-            _etcd.Trim();
-            return () =>
-            {
-                _leader.Age.Hear(clockMs, askedAt, _process.Now);
-                if (holds && _etcd._clockMs == clockMs && _leader.Age.At(_process.Now) is { } age)
+                var now = _etcd._world.Events.Now;
+                if (_etcd._holder == this || now >= _etcd._heldUntil)
                 {
-                    _leader.Age.Hear(_etcd._clockMs = age, _process.Now, _process.Now);
+                    (_etcd._holder, _etcd._heldUntil) = (this, now + LeaseFor);
                 }
 
-                foreach (var (other, status) in _etcd._statuses.Where(other => other.Key != _process.Self))
+                var holds = _etcd._holder == this;
+                var (clockMs, askedAt) = (_etcd._clockMs, _process.Now);
+                _etcd._covered[_process.Id] = Math.Max(_etcd._covered[_process.Id], _leader.Covered);
+                _etcd.Trim();
+                return () =>
                 {
-                    _process.Post(new PeerInput(other, status));
-                }
+                    _leader.Age.Hear(clockMs, askedAt, _process.Now);
+                    if (holds && _etcd._clockMs == clockMs && _leader.Age.At(_process.Now) is { } age)
+                    {
+                        _leader.Age.Hear(_etcd._clockMs = age, _process.Now, _process.Now);
+                    }
 
-                foreach (var other in _etcd._world.Hosts.Where(host => host.Id != _process.Id && host.Process is not null).Select(host => host.Process!.HelloTo(_process.Self)).Where(_greeted.Add))
-                {
-                    _process.Post(new GreetedInput(other));
-                }
+                    foreach (var (other, status) in _etcd._statuses.Where(other => other.Key != _process.Self))
+                    {
+                        _process.Post(new PeerInput(other, status));
+                    }
 
-                Pump();
-                _process.Later(TimeSpan.FromSeconds(1), Tend);
-            };
-        });
+                    foreach (
+                        var other in _etcd
+                            ._world.Hosts.Where(host => host.Id != _process.Id && host.Process is not null)
+                            .Select(host => host.Process!.HelloTo(_process.Self))
+                            .Where(_greeted.Add)
+                    )
+                    {
+                        _process.Post(new GreetedInput(other));
+                    }
+
+                    Pump();
+                    _process.Later(TimeSpan.FromSeconds(1), Tend);
+                };
+            });
 
         private void Tell()
         {

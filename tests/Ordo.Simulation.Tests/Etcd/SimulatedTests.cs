@@ -3,12 +3,27 @@ using Ordo.Simulation;
 
 namespace Ordo.Carriers.Etcd.Tests;
 
-/// <summary>Members whose order comes from an etcd keep the promises that they keep by themselves: the same worlds, clients and checkers.</summary>
+/// <summary>
+/// Members whose order comes from an etcd keep the promises that they keep by themselves: the same worlds, clients and
+/// checkers.
+/// </summary>
 public sealed class SimulatedTests
 {
     private static readonly FaultTheme Theme = new(
-        "etcd", "member killed", "member without power", "all without power", "power lost within disk work", "graceful stop", "member paused", "clock drift", "wall clock jump", "slow disk",
-        "failing flush", "failing write", "full disk")
+        "etcd",
+        "member killed",
+        "member without power",
+        "all without power",
+        "power lost within disk work",
+        "graceful stop",
+        "member paused",
+        "clock drift",
+        "wall clock jump",
+        "slow disk",
+        "failing flush",
+        "failing write",
+        "full disk"
+    )
     {
         IsMixed = false,
     };
@@ -21,7 +36,13 @@ public sealed class SimulatedTests
         var (trimmed, overwritten) = (0L, 0L);
         for (var seed = first; seed < first + (ulong)count; seed++)
         {
-            var profile = SeedProfile.Draw(new SeededRandom(seed), "anything") with { Theme = Theme, FormsByMeeting = false, FormsByName = false, BeginsOld = false };
+            var profile = SeedProfile.Draw(new SeededRandom(seed), "anything") with
+            {
+                Theme = Theme,
+                FormsByMeeting = false,
+                FormsByName = false,
+                BeginsOld = false,
+            };
             var etcd = new SimulatedEtcd(seed, profile);
             var violation = Violation.In(etcd.World.Run);
             Assert.True(violation is null, $"seed {seed}: {violation}");

@@ -2,12 +2,28 @@ using Ordo.Machine;
 
 namespace Ordo.Simulation.Tests.Lab;
 
-/// <summary>Whatever faults a visitor of the lab injects, the promises hold, and each moment can be seen again.</summary>
+/// <summary>
+/// Whatever faults a visitor of the lab injects, the promises hold, and each moment can be seen again.
+/// </summary>
 public sealed class ExperimentTests
 {
     private const int Members = 5;
 
-    private static readonly string[] Verbs = ["kill", "power", "start", "silence", "freeze", "thaw", "slow", "hang", "full", "lie", "clock", "mend"];
+    private static readonly string[] Verbs =
+    [
+        "kill",
+        "power",
+        "start",
+        "silence",
+        "freeze",
+        "thaw",
+        "slow",
+        "hang",
+        "full",
+        "lie",
+        "clock",
+        "mend",
+    ];
     private static readonly string[] VerbsOfTwo = ["cut", "mute", "join"];
     private static readonly string[] VerbsOfAll = ["storm", "calm", "heal"];
 
@@ -47,8 +63,14 @@ public sealed class ExperimentTests
             Calm(experiment);
             var before = experiment.World.Checks.Position;
             experiment.RunUntil(At(40_000));
-            Assert.True(experiment.Broken is null, $"seed {seed}: {experiment.Broken?.Message}; {string.Join(", ", faults)}");
-            Assert.True(experiment.World.Checks.Position > before, $"seed {seed}: nothing happens any more; {string.Join(", ", faults)}");
+            Assert.True(
+                experiment.Broken is null,
+                $"seed {seed}: {experiment.Broken?.Message}; {string.Join(", ", faults)}"
+            );
+            Assert.True(
+                experiment.World.Checks.Position > before,
+                $"seed {seed}: nothing happens any more; {string.Join(", ", faults)}"
+            );
         }
     }
 
@@ -62,14 +84,19 @@ public sealed class ExperimentTests
     public void What_cannot_be_done_says_what_can(string what)
     {
         var experiment = new Experiment(1, Members);
-        Assert.Contains("There are: kill-1, ", Assert.Throws<FormatException>(() => experiment.Inject(what)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "There are: kill-1, ",
+            Assert.Throws<FormatException>(() => experiment.Inject(what)).Message,
+            StringComparison.Ordinal
+        );
         Assert.Throws<FormatException>(() => new Experiment(1, Members, new ManualFault(default, what)));
     }
 
     [Theory]
     [InlineData(2)]
     [InlineData(8)]
-    public void A_cluster_has_a_size_that_can_be_looked_at(int members) => Assert.Throws<FormatException>(() => new Experiment(1, members));
+    public void A_cluster_has_a_size_that_can_be_looked_at(int members) =>
+        Assert.Throws<FormatException>(() => new Experiment(1, members));
 
     /// <summary>Everything is mended, and all members run.</summary>
     private static void Calm(Experiment experiment)
@@ -107,8 +134,14 @@ public sealed class ExperimentTests
     private static string Picture(Experiment experiment, long ms)
     {
         experiment.RunUntil(At(ms));
-        return string.Join('\n', experiment.World.Hosts.Select(host => host.Serving?.Member is { } member
-            ? $"{member.Order.Role} {member.Order.Term} {member.Order.LastIndex} {member.State.Position} {member.State.Hash}" : "down"));
+        return string.Join(
+            '\n',
+            experiment.World.Hosts.Select(host =>
+                host.Serving?.Member is { } member
+                    ? $"{member.Order.Role} {member.Order.Term} {member.Order.LastIndex} {member.State.Position} {member.State.Hash}"
+                    : "down"
+            )
+        );
     }
 
     private static Instant At(long ms) => new(1000 * ms);

@@ -40,7 +40,9 @@ public sealed class PlantedDefectTests
     [Fact]
     public void There_is_one_patch_for_each_defect()
     {
-        var files = Directory.GetFiles(Path.GetDirectoryName(PlantedDefect.All[0].PatchFile)!, "*.patch").Order(StringComparer.Ordinal);
+        var files = Directory
+            .GetFiles(Path.GetDirectoryName(PlantedDefect.All[0].PatchFile)!, "*.patch")
+            .Order(StringComparer.Ordinal);
         Assert.Equal(PlantedDefect.All.Select(defect => defect.PatchFile).Order(StringComparer.Ordinal), files);
     }
 }

@@ -17,9 +17,17 @@ public sealed class FaultKindTests
 
         Assert.Empty(totals.Missing());
         totals.Add(run);
-        var events = RunTotals.Needed.Where(name => run.Counters.All().Single(counter => counter.Name == name).Count == 0);
-        Assert.Equal(FaultKind.All.Select(kind => kind.Name).Except(run.Faults.Keys), totals.Missing().Except(RunTotals.Needed));
-        Assert.Equal(events, totals.Missing().Intersect(RunTotals.Needed).OrderBy(name => Array.IndexOf(RunTotals.Needed, name)));
+        var events = RunTotals.Needed.Where(name =>
+            run.Counters.All().Single(counter => counter.Name == name).Count == 0
+        );
+        Assert.Equal(
+            FaultKind.All.Select(kind => kind.Name).Except(run.Faults.Keys),
+            totals.Missing().Except(RunTotals.Needed)
+        );
+        Assert.Equal(
+            events,
+            totals.Missing().Intersect(RunTotals.Needed).OrderBy(name => Array.IndexOf(RunTotals.Needed, name))
+        );
         Assert.Contains(nameof(Counters.ReadsAtFaultyLeader), RunTotals.Needed);
     }
 
@@ -28,6 +36,8 @@ public sealed class FaultKindTests
     {
         var names = FaultKind.All.Select(kind => kind.Name).ToList();
         Assert.Equal(names.Distinct(), names);
-        Assert.All(FaultTheme.Names.SelectMany(theme => FaultTheme.Named(theme).Kinds), kind => Assert.Contains(kind, names));
+        Assert.All(FaultTheme.Names.SelectMany(theme => FaultTheme.Named(theme).Kinds), kind =>
+            Assert.Contains(kind, names)
+        );
     }
 }

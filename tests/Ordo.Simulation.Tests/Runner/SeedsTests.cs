@@ -8,7 +8,8 @@ public sealed class SeedsTests
     private const int FreshSeedCount = 500;
 
     [Fact]
-    public void The_first_seeds_violate_no_invariant() => Run(first: 1, count: TestRun.Rounds(defaultTier: 20, higherTiers: 60));
+    public void The_first_seeds_violate_no_invariant() =>
+        Run(first: 1, count: TestRun.Rounds(defaultTier: 20, higherTiers: 60));
 
     [Fact]
     [Tier(TestTier.All)]

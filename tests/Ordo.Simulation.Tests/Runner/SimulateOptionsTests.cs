@@ -17,17 +17,45 @@ public sealed class SimulateOptionsTests
     [Fact]
     public void One_seed_by_itself_is_replayed_with_its_trace()
     {
-        Assert.Equal(new SimulateOptions { First = 7, Seeds = 1, Trace = true }, Read("--seed", "7"));
-        Assert.Equal(new SimulateOptions { First = 7, Seeds = 1, Trace = true, Theme = "disks" }, Read("--seed", "7", "--theme", "disks"));
+        Assert.Equal(
+            new SimulateOptions
+            {
+                First = 7,
+                Seeds = 1,
+                Trace = true,
+            },
+            Read("--seed", "7")
+        );
+        Assert.Equal(
+            new SimulateOptions
+            {
+                First = 7,
+                Seeds = 1,
+                Trace = true,
+                Theme = "disks",
+            },
+            Read("--seed", "7", "--theme", "disks")
+        );
     }
 
     [Fact]
     public void A_number_of_seeds_and_hours_bound_the_run()
     {
-        Assert.Equal(new SimulateOptions { First = 7, Seeds = 9, StopsAtFailure = true }, Read("--seed", "7", "--seeds", "9", "--stop-at-failure"));
+        Assert.Equal(
+            new SimulateOptions
+            {
+                First = 7,
+                Seeds = 9,
+                StopsAtFailure = true,
+            },
+            Read("--seed", "7", "--seeds", "9", "--stop-at-failure")
+        );
         var hours = Read("--hours", "1.5");
         Assert.Equal((TimeSpan.FromMinutes(90), int.MaxValue), (hours.Simulated, hours.Seeds));
-        Assert.Equal((TimeSpan.FromHours(1), 5), (Read("--hours", "1", "--seeds", "5").Simulated, Read("--hours", "1", "--seeds", "5").Seeds));
+        Assert.Equal(
+            (TimeSpan.FromHours(1), 5),
+            (Read("--hours", "1", "--seeds", "5").Simulated, Read("--hours", "1", "--seeds", "5").Seeds)
+        );
     }
 
     [Theory]

@@ -1,6 +1,8 @@
 namespace Ordo.Simulator;
 
-/// <summary>A defect that is planted on purpose, as a patch of the product's sources, to show that the simulator sees it.</summary>
+/// <summary>
+/// A defect that is planted on purpose, as a patch of the product's sources, to show that the simulator sees it.
+/// </summary>
 /// <param name="Name">The name of the patch.</param>
 /// <param name="Theme">The faults under which it shows soonest; null when any will do.</param>
 internal sealed record PlantedDefect(string Name, string? Theme = null)

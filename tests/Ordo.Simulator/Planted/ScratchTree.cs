@@ -2,11 +2,23 @@ using System.Diagnostics;
 
 namespace Ordo.Simulator;
 
-/// <summary>A copy of the sources that the simulator is built from, outside of the repository, to be patched and thrown away.</summary>
+/// <summary>
+/// A copy of the sources that the simulator is built from, outside of the repository, to be patched and thrown away.
+/// </summary>
 internal sealed class ScratchTree : IDisposable
 {
     private static readonly string[] Copied =
-        ["Directory.Build.props", "Directory.Build.targets", "Directory.Packages.props", "global.json", ".editorconfig", "eng", "src", "tests/Directory.Build.props", "tests/Ordo.Simulator"];
+    [
+        "Directory.Build.props",
+        "Directory.Build.targets",
+        "Directory.Packages.props",
+        "global.json",
+        ".editorconfig",
+        "eng",
+        "src",
+        "tests/Directory.Build.props",
+        "tests/Ordo.Simulator",
+    ];
 
     private readonly string _root = Directory.CreateTempSubdirectory("ordo-planted-").FullName;
 
@@ -28,14 +40,24 @@ internal sealed class ScratchTree : IDisposable
     /// <summary>Builds the simulator; what went wrong otherwise.</summary>
     public string? Build()
     {
-        var code = Run("dotnet", ["build", "tests/Ordo.Simulator", "-c", "Release", "-v", "q", "-nologo", "-p:RunAnalyzers=false"], out var output);
+        var code = Run(
+            "dotnet",
+            ["build", "tests/Ordo.Simulator", "-c", "Release", "-v", "q", "-nologo", "-p:RunAnalyzers=false"],
+            out var output
+        );
         return code == 0 ? null : output;
     }
 
     /// <summary>Runs a program in the tree, and gives its exit code and what it wrote.</summary>
     public int Run(string program, IEnumerable<string> arguments, out string output)
     {
-        var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = _root, UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo(program, arguments)
+        {
+            WorkingDirectory = _root,
+            UseShellExecute = false,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
         using var process = Process.Start(start) ?? throw new InvalidOperationException($"{program} does not start.");
         process.ErrorDataReceived += (_, _) => { };
         process.BeginErrorReadLine();

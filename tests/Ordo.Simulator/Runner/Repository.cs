@@ -3,11 +3,14 @@ namespace Ordo.Simulator;
 /// <summary>Where the sources lie that this program was built from.</summary>
 internal static class Repository
 {
-    /// <summary>The root of the repository: the first folder above the program that holds <c>Directory.Packages.props</c>.</summary>
+    /// <summary>
+    /// The root of the repository: the first folder above the program that holds <c>Directory.Packages.props</c>.
+    /// </summary>
     public static string Root { get; } = Find();
 
     /// <summary>A folder for what is written, below <c>artifacts</c>.</summary>
-    public static string Artifacts(string name) => Directory.CreateDirectory(Path.Combine(Root, "artifacts", name)).FullName;
+    public static string Artifacts(string name) =>
+        Directory.CreateDirectory(Path.Combine(Root, "artifacts", name)).FullName;
 
     private static string Find()
     {
@@ -17,6 +20,9 @@ internal static class Repository
             folder = folder.Parent;
         }
 
-        return folder?.FullName ?? throw new DirectoryNotFoundException("The simulator does not lie within the repository it was built from.");
+        return folder?.FullName
+            ?? throw new DirectoryNotFoundException(
+                "The simulator does not lie within the repository it was built from."
+            );
     }
 }

@@ -12,9 +12,18 @@ internal sealed class RunTotals
     /// <summary>Events without which a run shows too little.</summary>
     public static readonly string[] Needed =
     [
-        nameof(Counters.ReadsAtFaultyLeader), nameof(Counters.ReadsAfterFaultyLeader), nameof(Counters.LocalReads), nameof(Counters.Repeated),
-        nameof(Counters.SnapshotsInstalled), nameof(Counters.SegmentsReleased), nameof(Counters.CommandsNotDone), nameof(Counters.CommandsUnknown),
-        nameof(Counters.MessagesRead), nameof(Counters.HistoriesGone), nameof(Counters.CheckpointsLoaded), nameof(Counters.NumbersArchived),
+        nameof(Counters.ReadsAtFaultyLeader),
+        nameof(Counters.ReadsAfterFaultyLeader),
+        nameof(Counters.LocalReads),
+        nameof(Counters.Repeated),
+        nameof(Counters.SnapshotsInstalled),
+        nameof(Counters.SegmentsReleased),
+        nameof(Counters.CommandsNotDone),
+        nameof(Counters.CommandsUnknown),
+        nameof(Counters.MessagesRead),
+        nameof(Counters.HistoriesGone),
+        nameof(Counters.CheckpointsLoaded),
+        nameof(Counters.NumbersArchived),
     ];
 
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(10);
@@ -72,14 +81,21 @@ internal sealed class RunTotals
         }
     }
 
-    /// <summary>The kinds of faults, and the events that the checkers need to see (PROMISES 11 asks for the reads), that should have happened by now and have not.</summary>
-    public IReadOnlyList<string> Missing() => Seeds < SeedsForAllKinds
-        ? []
-        :
-        [
-            .. FaultKind.All.Select(kind => kind.Name).Where(name => !_faults.ContainsKey(name)),
-            .. _counters.All().Where(counter => counter.Count == 0 && Needed.Contains(counter.Name)).Select(counter => counter.Name),
-        ];
+    /// <summary>
+    /// The kinds of faults, and the events that the checkers need to see (PROMISES 11 asks for the reads), that should
+    /// have happened by now and have not.
+    /// </summary>
+    public IReadOnlyList<string> Missing() =>
+        Seeds < SeedsForAllKinds
+            ? []
+            :
+            [
+                .. FaultKind.All.Select(kind => kind.Name).Where(name => !_faults.ContainsKey(name)),
+                .. _counters
+                    .All()
+                    .Where(counter => counter.Count == 0 && Needed.Contains(counter.Name))
+                    .Select(counter => counter.Name),
+            ];
 
     /// <summary>Whether those who wait have heard nothing for a while; asking counts as telling them.</summary>
     public bool ProgressIsDue()
@@ -93,7 +109,8 @@ internal sealed class RunTotals
     }
 
     /// <summary>One line for people who wait.</summary>
-    public string Progress() => $"{Seeds} seeds, {Failed} failed, {Simulated.TotalHours:F2} simulated hours, {Speed:F0} × real time";
+    public string Progress() =>
+        $"{Seeds} seeds, {Failed} failed, {Simulated.TotalHours:F2} simulated hours, {Speed:F0} × real time";
 
     /// <summary>Everything, as lines.</summary>
     public IEnumerable<string> Lines()
@@ -101,13 +118,13 @@ internal sealed class RunTotals
         yield return "faults";
         foreach (var kind in FaultKind.All)
         {
-            yield return $"  {kind.Name,-30} {_faults.GetValueOrDefault(kind.Name),12}";
+            yield return $"  {kind.Name, -30} {_faults.GetValueOrDefault(kind.Name), 12}";
         }
 
         yield return "events";
         foreach (var (name, count) in _counters.All())
         {
-            yield return $"  {name,-30} {count,12}";
+            yield return $"  {name, -30} {count, 12}";
         }
 
         foreach (var (checker, count) in _violations)

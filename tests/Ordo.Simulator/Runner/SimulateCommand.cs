@@ -3,12 +3,14 @@ using Ordo.Simulation;
 namespace Ordo.Simulator;
 
 /// <summary>
-/// Runs seeds on all cores, one world per thread, and shows totals. A seed that fails is run once more with its trace, which must fail in the same way: seed and
-/// commit are all that is needed.
+/// Runs seeds on all cores, one world per thread, and shows totals. A seed that fails is run once more with its trace,
+/// which must fail in the same way: seed and commit are all that is needed.
 /// </summary>
 internal static class SimulateCommand
 {
-    /// <summary>Runs the command. 0: every promise was kept; 1: one was broken; 2: the command line cannot be read.</summary>
+    /// <summary>
+    /// Runs the command. 0: every promise was kept; 1: one was broken; 2: the command line cannot be read.
+    /// </summary>
     public static int Run(string[] args)
     {
         if (SimulateOptions.TryRead(args, out var problem) is not { } options)
@@ -30,7 +32,12 @@ internal static class SimulateCommand
         var workers = Math.Min(Environment.ProcessorCount, options.Seeds);
         Parallel.For(0, workers, new ParallelOptions { MaxDegreeOfParallelism = workers }, _ =>
         {
-            while (!Volatile.Read(ref stop) && totals.Simulated < options.Simulated && Interlocked.Increment(ref next) is var number && number < options.Seeds)
+            while (
+                !Volatile.Read(ref stop)
+                && totals.Simulated < options.Simulated
+                && Interlocked.Increment(ref next) is var number
+                && number < options.Seeds
+            )
             {
                 var run = RunSeed(options, options.First + (ulong)number, output);
                 totals.Add(run);
@@ -78,7 +85,9 @@ internal static class SimulateCommand
         var again = Traced(options, failed.Seed, lines);
         if (again.Events != failed.Events || again.Violation?.Message != failed.Violation!.Message)
         {
-            lines.WriteLine($"  the replay was another run ({again.Events} events, {again.Violation?.Message ?? "no failure"}): the simulator is not deterministic");
+            lines.WriteLine(
+                $"  the replay was another run ({again.Events} events, {again.Violation?.Message ?? "no failure"}): the simulator is not deterministic"
+            );
         }
 
         TextWriter.Synchronized(output).Write(lines);

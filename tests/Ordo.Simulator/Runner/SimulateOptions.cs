@@ -57,7 +57,8 @@ internal sealed record SimulateOptions
                     options = options with { StopsAtFailure = true };
                     break;
                 default:
-                    problem = $"simulate: cannot take '{args[i]} {value}'. Expected --seeds N, --seed S, --hours H, --trace, --stop-at-failure, "
+                    problem =
+                        $"simulate: cannot take '{args[i]} {value}'. Expected --seeds N, --seed S, --hours H, --trace, --stop-at-failure, "
                         + $"or --theme with one of: {string.Join(", ", FaultTheme.Names)}.";
                     return null;
             }
@@ -66,13 +67,20 @@ internal sealed record SimulateOptions
         return options.Complete(seeds, first);
     }
 
-    /// <summary>One seed by itself is replayed with its trace; without a number of seeds or hours there are 200.</summary>
+    /// <summary>
+    /// One seed by itself is replayed with its trace; without a number of seeds or hours there are 200.
+    /// </summary>
     private SimulateOptions Complete(int? seeds, ulong? first)
     {
         var isReplay = first is not null && seeds is null && Simulated == TimeSpan.MaxValue;
         return this with
         {
-            Seeds = seeds ?? (isReplay ? 1 : Simulated == TimeSpan.MaxValue ? DefaultSeeds : int.MaxValue),
+            Seeds = seeds
+                ?? (
+                    isReplay ? 1
+                    : Simulated == TimeSpan.MaxValue ? DefaultSeeds
+                    : int.MaxValue
+                ),
             First = first ?? (ulong)RandomNumberGenerator.GetInt32(1, int.MaxValue),
             Trace = Trace || isReplay,
         };

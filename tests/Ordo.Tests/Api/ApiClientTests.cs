@@ -13,8 +13,12 @@ public sealed class ApiClientTests
     private static readonly string Done = ScriptedServer.Answer(200, """{"first":7}""");
 
     /// <summary>Who has a reason does not ask again, and one round is enough to see that all refuse.</summary>
-    private static readonly ApiLimits Brief =
-        new(TimeSpan.FromMinutes(1), TimeSpan.Zero, TimeSpan.FromMinutes(1), TimeSpan.Zero);
+    private static readonly ApiLimits Brief = new(
+        TimeSpan.FromMinutes(1),
+        TimeSpan.Zero,
+        TimeSpan.FromMinutes(1),
+        TimeSpan.Zero
+    );
 
     private static readonly ApiRequest Keyed = new("POST", "/v1/sequences/a/next?count=1") { Key = "k-1" };
     private static readonly ApiRequest Removal = new("DELETE", "/v1/sequences/a");
@@ -56,7 +60,10 @@ public sealed class ApiClientTests
         using var one = new ScriptedServer(Unknown);
         using var two = new ScriptedServer(ScriptedServer.Breaks);
         using var three = new ScriptedServer(Done);
-        Assert.Equal(7, new ApiClient([one.Server, two.Server, three.Server]).Send(Keyed).GetProperty("first").GetInt32());
+        Assert.Equal(
+            7,
+            new ApiClient([one.Server, two.Server, three.Server]).Send(Keyed).GetProperty("first").GetInt32()
+        );
         foreach (var server in new[] { one, two, three })
         {
             Assert.Contains("Idempotency-Key: k-1\r\n", Assert.Single(server.Requests), StringComparison.Ordinal);
@@ -70,13 +77,19 @@ public sealed class ApiClientTests
         using var broken = new ScriptedServer(ScriptedServer.Breaks);
         using var other = new ScriptedServer(Done);
         Assert.Equal("Nobody knows.", Fails([unknown.Server, other.Server], Removal));
-        Assert.StartsWith("It is unknown whether this was done", Fails([broken.Server, other.Server], Removal), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "It is unknown whether this was done",
+            Fails([broken.Server, other.Server], Removal),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void A_refusal_is_the_servers_sentence()
     {
-        using var server = new ScriptedServer(ScriptedServer.Answer(409, """{"title":"Conflict","detail":"It exists\nwith step 2."}"""));
+        using var server = new ScriptedServer(
+            ScriptedServer.Answer(409, """{"title":"Conflict","detail":"It exists\nwith step 2."}""")
+        );
         Assert.Equal("It exists with step 2.", Fails([server.Server], Removal));
         using var other = new ScriptedServer(ScriptedServer.Answer(404, "<html>"));
         Assert.Contains("404", Fails([other.Server], Removal), StringComparison.Ordinal);
@@ -100,7 +113,10 @@ public sealed class ApiClientTests
         using var two = new ScriptedServer();
         Assert.Empty(one.Requests.Concat(two.Requests));
         var line = Fails([one.Server, two.Server], Keyed, Brief);
-        Assert.Equal($"No answer: {one.Server}, {two.Server} refused the connection. Start a cluster with 'ordo up', or name one with --server.", line);
+        Assert.Equal(
+            $"No answer: {one.Server}, {two.Server} refused the connection. Start a cluster with 'ordo up', or name one with --server.",
+            line
+        );
     }
 
     [Fact]
@@ -110,7 +126,10 @@ public sealed class ApiClientTests
         listener.Start();
         var serving = ServeAsync();
         var server = new ApiServer("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port, IsSecure: true);
-        Assert.Equal("speaks no TLS: name it with http://", HttpExchange.Send(server, Keyed, TimeSpan.FromSeconds(30)).Trouble);
+        Assert.Equal(
+            "speaks no TLS: name it with http://",
+            HttpExchange.Send(server, Keyed, TimeSpan.FromSeconds(30)).Trouble
+        );
         await serving;
 
         async Task ServeAsync()

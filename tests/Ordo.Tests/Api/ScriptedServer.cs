@@ -5,7 +5,9 @@ using Ordo.Api;
 
 namespace Ordo.Tests.Api;
 
-/// <summary>A server on a free port that answers one connection after the other as it was told, and then refuses.</summary>
+/// <summary>
+/// A server on a free port that answers one connection after the other as it was told, and then refuses.
+/// </summary>
 internal sealed class ScriptedServer : IDisposable
 {
     /// <summary>Stands for a connection that is closed when the request was read.</summary>
@@ -37,7 +39,8 @@ internal sealed class ScriptedServer : IDisposable
     }
 
     /// <summary>A whole answer with a JSON body.</summary>
-    public static string Answer(int status, string json) => $"HTTP/1.1 {status} X\r\nContent-Length: {json.Length}\r\n\r\n{json}";
+    public static string Answer(int status, string json) =>
+        $"HTTP/1.1 {status} X\r\nContent-Length: {json.Length}\r\n\r\n{json}";
 
     /// <inheritdoc/>
     public void Dispose() => _listener.Dispose();

@@ -20,7 +20,10 @@ internal sealed class FakeLoad : ILoad
 
     public long Fails { get; init; }
 
-    /// <summary>How many requests are answered at once. Those behind them take a moment each, so that none of a test's recorders is full before a busy machine ends the run.</summary>
+    /// <summary>
+    /// How many requests are answered at once. Those behind them take a moment each, so that none of a test's recorders
+    /// is full before a busy machine ends the run.
+    /// </summary>
     public int Quick { get; set; } = 1_000;
 
     public int UnderWay { get; private set; }
@@ -39,7 +42,8 @@ internal sealed class FakeLoad : ILoad
     /// <summary>Who leads, each time somebody asks; then the last member.</summary>
     public Queue<int> Leaders { get; init; } = new();
 
-    public Task<int> LeaderAsync(CancellationToken stop) => Task.FromResult(Leaders.TryDequeue(out var leader) ? leader : 2);
+    public Task<int> LeaderAsync(CancellationToken stop) =>
+        Task.FromResult(Leaders.TryDequeue(out var leader) ? leader : 2);
 
     public void Begin() => _last = 0;
 

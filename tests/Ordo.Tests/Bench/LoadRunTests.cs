@@ -37,7 +37,14 @@ public sealed class LoadRunTests
     {
         const int room = 100_000;
         var load = new FakeLoad { Fails = 10 };
-        var running = LoadRun.RunAsync(load, Plan(3, LoadPlan.All), 1, new Recorder(room, 3), new HandClock(), TestContext.Current.CancellationToken);
+        var running = LoadRun.RunAsync(
+            load,
+            Plan(3, LoadPlan.All),
+            1,
+            new Recorder(room, 3),
+            new HandClock(),
+            TestContext.Current.CancellationToken
+        );
         Assert.Equal("no more", (await Assert.ThrowsAsync<CommandException>(() => running)).Message);
         Assert.Equal(0, load.UnderWay);
         Assert.InRange(load.Asked.Count, 10, room - 1); // The others did not go on until the recorder was full.
@@ -48,7 +55,14 @@ public sealed class LoadRunTests
     {
         using var stop = new CancellationTokenSource();
         var load = new FakeLoad();
-        var running = LoadRun.RunAsync(load, Plan(2, LoadPlan.All), 1, new Recorder(1_000_000, 2), new HandClock(), stop.Token);
+        var running = LoadRun.RunAsync(
+            load,
+            Plan(2, LoadPlan.All),
+            1,
+            new Recorder(1_000_000, 2),
+            new HandClock(),
+            stop.Token
+        );
         await load.AnsweredAsync(Some);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
@@ -59,7 +73,14 @@ public sealed class LoadRunTests
     public async Task A_recorder_that_is_full_in_the_warm_up_is_said_to_be()
     {
         var load = new FakeLoad();
-        var running = LoadRun.RunAsync(load, Plan(3, LoadPlan.All), 1, new Recorder(Some, 3), new HandClock(), TestContext.Current.CancellationToken);
+        var running = LoadRun.RunAsync(
+            load,
+            Plan(3, LoadPlan.All),
+            1,
+            new Recorder(Some, 3),
+            new HandClock(),
+            TestContext.Current.CancellationToken
+        );
         var failure = await Assert.ThrowsAsync<CommandException>(() => running);
         Assert.Contains("make --warm-up shorter", failure.Message, StringComparison.Ordinal);
         Assert.InRange(load.Asked.Count, Some, Some + 3);
@@ -71,7 +92,14 @@ public sealed class LoadRunTests
         const int room = 100_000;
         var load = new FakeLoad();
         var timers = new HandClock();
-        var running = LoadRun.RunAsync(load, Plan(3, LoadPlan.All), 1, new Recorder(room, 3), timers, TestContext.Current.CancellationToken);
+        var running = LoadRun.RunAsync(
+            load,
+            Plan(3, LoadPlan.All),
+            1,
+            new Recorder(room, 3),
+            timers,
+            TestContext.Current.CancellationToken
+        );
         var endWarmUp = await timers.NextAsync();
         await load.AnsweredAsync(Some);
         endWarmUp.End();
@@ -80,7 +108,11 @@ public sealed class LoadRunTests
         var result = await running;
         Assert.InRange(result.Kept, room, room + 3);
         Assert.Null(result.Fault);
-        Assert.Contains("of 3600 s: no more than 100000 requests are kept", Assert.Single(result.Remarks), StringComparison.Ordinal);
+        Assert.Contains(
+            "of 3600 s: no more than 100000 requests are kept",
+            Assert.Single(result.Remarks),
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -90,16 +122,27 @@ public sealed class LoadRunTests
     {
         var result = await RunAsync(new FakeLoad { Leaders = new([2, 0]) }, callers: 1, at);
         Assert.Equal(remarks, result.Remarks.Count);
-        Assert.All(result.Remarks, remark => Assert.Contains("another member leads now", remark, StringComparison.Ordinal));
+        Assert.All(result.Remarks, remark =>
+            Assert.Contains("another member leads now", remark, StringComparison.Ordinal)
+        );
     }
 
     private static LoadPlan Plan(int callers, string at) => new(callers, at, Hour, Hour);
 
-    /// <summary>Runs a plan: both its times pass once some requests were answered, and so many members were asked.</summary>
+    /// <summary>
+    /// Runs a plan: both its times pass once some requests were answered, and so many members were asked.
+    /// </summary>
     private static async Task<LoadResult> RunAsync(FakeLoad load, int callers, string at, int members = 1)
     {
         var timers = new HandClock();
-        var running = LoadRun.RunAsync(load, Plan(callers, at), step: 1, new Recorder(1_000_000, callers), timers, TestContext.Current.CancellationToken);
+        var running = LoadRun.RunAsync(
+            load,
+            Plan(callers, at),
+            step: 1,
+            new Recorder(1_000_000, callers),
+            timers,
+            TestContext.Current.CancellationToken
+        );
         for (var time = 0; time < 2; time++)
         {
             var fire = await timers.NextAsync();

@@ -10,7 +10,8 @@ public sealed class OrdoLoadTests
     [Theory]
     [InlineData(1, 5, 5)]
     [InlineData(10, 11, 20)]
-    public void A_block_is_what_was_asked_for(int count, long first, long last) => Assert.Equal(first, OrdoLoad.FirstOf(new IdRange(first, last), count));
+    public void A_block_is_what_was_asked_for(int count, long first, long last) =>
+        Assert.Equal(first, OrdoLoad.FirstOf(new IdRange(first, last), count));
 
     [Theory]
     [InlineData(10, 11, 19, 1)]
@@ -19,7 +20,11 @@ public sealed class OrdoLoadTests
     public void A_block_that_is_not_is_refused(int count, long first, long last, long step)
     {
         var failure = Assert.Throws<CommandException>(() => OrdoLoad.FirstOf(new IdRange(first, last, step), count));
-        Assert.StartsWith("10 ids one after the other were asked for, and 11-", failure.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "10 ids one after the other were asked for, and 11-",
+            failure.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -32,7 +37,12 @@ public sealed class OrdoLoadTests
     [Fact]
     public void A_member_tells_its_file_system_in_a_label()
     {
-        Assert.Equal("ext4", OrdoLoad.FileSystemOf(new Dictionary<string, double> { ["ordo_term"] = 1, ["ordo_disk_info{fstype=\"ext4\"}"] = 1 }));
+        Assert.Equal(
+            "ext4",
+            OrdoLoad.FileSystemOf(
+                new Dictionary<string, double> { ["ordo_term"] = 1, ["ordo_disk_info{fstype=\"ext4\"}"] = 1 }
+            )
+        );
         Assert.Null(OrdoLoad.FileSystemOf(new Dictionary<string, double> { ["ordo_term"] = 1 }));
     }
 

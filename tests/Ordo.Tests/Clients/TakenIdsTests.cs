@@ -19,7 +19,11 @@ public sealed class TakenIdsTests
         var expires = new DateTimeOffset(2026, 11, 22, 10, 20, 30, 45, TimeSpan.Zero);
         Assert.Equal(
             """{"name":"a","first":7,"last":9,"keyExpires":"2026-11-22T10:20:30.045Z","key":"k"}""",
-            new TakenIds("a", new IdRange(7, 9) { KeyExpires = expires }, "k").Json());
-        Assert.Equal("""{"name":"a","first":7,"last":7,"ms":1}""", new TakenIds("a", new IdRange(7, 7), null).Json(json => json.WriteNumber("ms", 1)));
+            new TakenIds("a", new IdRange(7, 9) { KeyExpires = expires }, "k").Json()
+        );
+        Assert.Equal(
+            """{"name":"a","first":7,"last":7,"ms":1}""",
+            new TakenIds("a", new IdRange(7, 7), null).Json(json => json.WriteNumber("ms", 1))
+        );
     }
 }

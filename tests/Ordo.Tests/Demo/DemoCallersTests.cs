@@ -17,7 +17,11 @@ public sealed class DemoCallersTests : IDisposable
     [Fact]
     public async Task A_caller_that_gets_no_id_ends_the_others()
     {
-        var calling = new DemoCallers(_state, _end).RunAsync([NextAsync, NextAsync, () => Task.FromException<long>(new CommandException("none"))]);
+        var calling = new DemoCallers(_state, _end).RunAsync([
+            NextAsync,
+            NextAsync,
+            () => Task.FromException<long>(new CommandException("none")),
+        ]);
         Assert.Equal("none", (await Assert.ThrowsAsync<CommandException>(() => calling)).Message);
         Assert.True(_end.IsCancellationRequested);
         Assert.False(_state.IsFull); // It is not what ended them.

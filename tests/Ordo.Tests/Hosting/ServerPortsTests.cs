@@ -45,7 +45,11 @@ public sealed class ServerPortsTests
     {
         await using var ports = new ServerPorts();
         ports.ListenWeb(new IPEndPoint(IPAddress.Parse("192.0.2.1"), FreePorts.Tcp()));
-        Assert.Contains("cannot be listened on", (await Assert.ThrowsAsync<PortException>(() => ports.StartAsync(Token))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "cannot be listened on",
+            (await Assert.ThrowsAsync<PortException>(() => ports.StartAsync(Token))).Message,
+            StringComparison.Ordinal
+        );
     }
 
     private static IPEndPoint At(int port) => new(IPAddress.Loopback, port);

@@ -68,5 +68,6 @@ public sealed class ClusterFolderTests : IDisposable
 
     private ClusterFolder Open(int? members, int? basePort) => ClusterFolder.Open(Data, members, basePort);
 
-    private CommandException Fails(int? members, int? basePort) => Assert.Throws<CommandException>(() => Open(members, basePort));
+    private CommandException Fails(int? members, int? basePort) =>
+        Assert.Throws<CommandException>(() => Open(members, basePort));
 }

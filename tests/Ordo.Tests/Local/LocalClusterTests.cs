@@ -73,7 +73,9 @@ public sealed class LocalClusterTests
         Assert.Equal(["start", "stop", "dispose"], world.DeedsOf(2));
     }
 
-    /// <summary>Three members that do nothing until they are told to end, and a report that can be waited for.</summary>
+    /// <summary>
+    /// Three members that do nothing until they are told to end, and a report that can be waited for.
+    /// </summary>
     private sealed class World : IUpReport
     {
         private readonly ConcurrentDictionary<int, Run> _runs = new();
@@ -85,11 +87,18 @@ public sealed class LocalClusterTests
         public int Unstartable { get; init; }
 
         /// <summary>What was done to a member, in order.</summary>
-        public IEnumerable<string> DeedsOf(int member) => _deeds.Where(deed => deed.Member == member).Select(deed => deed.What);
+        public IEnumerable<string> DeedsOf(int member) =>
+            _deeds.Where(deed => deed.Member == member).Select(deed => deed.What);
 
         public Task RunAsync(bool restarts, CancellationToken stop) =>
-            new LocalCluster(Members, StartAsync, new MemberCommand("ordo.json", members: 3), this, new StartWatch(Members, NeverReadyAsync, this), restarts)
-                .RunAsync(stop);
+            new LocalCluster(
+                Members,
+                StartAsync,
+                new MemberCommand("ordo.json", members: 3),
+                this,
+                new StartWatch(Members, NeverReadyAsync, this),
+                restarts
+            ).RunAsync(stop);
 
         public void EndOf(int member, string reason) => _runs[member].End(reason);
 
@@ -108,7 +117,8 @@ public sealed class LocalClusterTests
 
         public void Restarted(MemberEntry member, int processId) => Tell($"restarted {member.Id} as {processId}");
 
-        private static Task NeverReadyAsync(MemberEntry member, CancellationToken stop) => new TaskCompletionSource().Task.WaitAsync(stop);
+        private static Task NeverReadyAsync(MemberEntry member, CancellationToken stop) =>
+            new TaskCompletionSource().Task.WaitAsync(stop);
 
         private void Tell(string what) => _told.Writer.TryWrite(what);
 

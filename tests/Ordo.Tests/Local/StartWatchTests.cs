@@ -51,10 +51,14 @@ public sealed class StartWatchTests
     /// <summary>Members that become ready on request.</summary>
     private sealed class World : IUpReport
     {
-        private readonly Dictionary<int, TaskCompletionSource> _ready = Members.ToDictionary(member => member.Id, _ => new TaskCompletionSource());
+        private readonly Dictionary<int, TaskCompletionSource> _ready = Members.ToDictionary(
+            member => member.Id,
+            _ => new TaskCompletionSource()
+        );
         private readonly Channel<string> _told = Channel.CreateUnbounded<string>();
 
-        public World() => Watch = new StartWatch(Members, (member, stop) => _ready[member.Id].Task.WaitAsync(stop), this);
+        public World() =>
+            Watch = new StartWatch(Members, (member, stop) => _ready[member.Id].Task.WaitAsync(stop), this);
 
         public StartWatch Watch { get; }
 
@@ -64,7 +68,8 @@ public sealed class StartWatchTests
 
         public async Task<string> ToldAsync() => await _told.Reader.ReadAsync(TestContext.Current.CancellationToken);
 
-        public void Ready(IReadOnlyList<MemberEntry> ready, IReadOnlyList<MemberEntry> late) => Tell($"ready {Ids(ready)} late {Ids(late)}");
+        public void Ready(IReadOnlyList<MemberEntry> ready, IReadOnlyList<MemberEntry> late) =>
+            Tell($"ready {Ids(ready)} late {Ids(late)}");
 
         public void Joined(MemberEntry member) => Tell($"joined {member.Id}");
 
@@ -74,7 +79,8 @@ public sealed class StartWatchTests
 
         public void Restarted(MemberEntry member, int processId) => Tell("restarted");
 
-        private static string Ids(IEnumerable<MemberEntry> members) => string.Join(' ', members.Select(member => member.Id));
+        private static string Ids(IEnumerable<MemberEntry> members) =>
+            string.Join(' ', members.Select(member => member.Id));
 
         private void Tell(string what) => Assert.True(_told.Writer.TryWrite(what));
     }

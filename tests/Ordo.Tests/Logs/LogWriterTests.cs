@@ -11,7 +11,10 @@ namespace Ordo.Tests.Logs;
 /// <summary>What <c>ordo wal</c> prints of a log.</summary>
 public sealed class LogWriterTests
 {
-    private static readonly LogIdentity Identity = new(Guid.Parse("00000000-0000-0000-0000-0000000000c1"), new MemberId(2));
+    private static readonly LogIdentity Identity = new(
+        Guid.Parse("00000000-0000-0000-0000-0000000000c1"),
+        new MemberId(2)
+    );
 
     [Fact]
     public void Each_segment_record_and_entry_is_one_line()
@@ -28,17 +31,46 @@ public sealed class LogWriterTests
               record 4 at 256: 3 bytes that make no sense to this version
             end in wal-0000000000000001.log at 296: record 5 comes next
             """,
-            AsText(SampleLog()));
+            AsText(SampleLog())
+        );
     }
 
     [Fact]
     public void A_command_on_a_topic_says_which_and_how_much()
     {
         var disk = new MemoryDisk();
-        using var log = WriteAheadLog.Open(disk, Identity, new WalOptions { SegmentBytes = 9 * 1024 * 1024 }, (_, _, _) => { });
-        var publish = Encoded(1, session: null, new PublishCommand("rates", [new MessageContent(new byte[3]), new MessageContent(new byte[4])]));
-        Write(log, new LogRecord(new PersistBatch(0, new Term(3), default, default, default, new Entry[] { new(new LogIndex(1), new Term(3), EntryKind.Command, publish) }, default), 1, MemberNotes.None));
-        Assert.Contains("entry 1 term 3: publish name=rates bytes=7 messages=2 origin=2/1/1", AsText(disk), StringComparison.Ordinal);
+        using var log = WriteAheadLog.Open(
+            disk,
+            Identity,
+            new WalOptions { SegmentBytes = 9 * 1024 * 1024 },
+            (_, _, _) => { }
+        );
+        var publish = Encoded(
+            1,
+            session: null,
+            new PublishCommand("rates", [new MessageContent(new byte[3]), new MessageContent(new byte[4])])
+        );
+        Write(
+            log,
+            new LogRecord(
+                new PersistBatch(
+                    0,
+                    new Term(3),
+                    default,
+                    default,
+                    default,
+                    new Entry[] { new(new LogIndex(1), new Term(3), EntryKind.Command, publish) },
+                    default
+                ),
+                1,
+                MemberNotes.None
+            )
+        );
+        Assert.Contains(
+            "entry 1 term 3: publish name=rates bytes=7 messages=2 origin=2/1/1",
+            AsText(disk),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -47,7 +79,10 @@ public sealed class LogWriterTests
         var torn = SampleLog();
         torn.FlipBits("wal-0000000000000001.log", 256 + 32, 1);
         Assert.EndsWith(
-            "at 256: record 4 comes next; a torn record of 35 bytes follows, which the next start cuts", AsText(torn), StringComparison.Ordinal);
+            "at 256: record 4 comes next; a torn record of 35 bytes follows, which the next start cuts",
+            AsText(torn),
+            StringComparison.Ordinal
+        );
 
         var damaged = SampleLog();
         damaged.FlipBits("wal-0000000000000001.log", 112 + 40, 1);
@@ -59,11 +94,15 @@ public sealed class LogWriterTests
     {
         var printed = Printed(SampleLog(), output => new JsonLogWriter(output)).Split('\n');
         var lines = printed.Select(line => JsonDocument.Parse(line).RootElement).ToList();
-        Assert.Equal(["segment", "record", "record", "seal", "unknown", "end"], lines.Select(line => line.GetProperty("item").GetString()));
+        Assert.Equal(
+            ["segment", "record", "record", "seal", "unknown", "end"],
+            lines.Select(line => line.GetProperty("item").GetString())
+        );
         Assert.Equal(
             """{"index":2,"term":3,"kind":"next","name":"invoices","count":5,"key":"order-1","origin":"2/1/1","time":"2026-"""
-            + """11-21T00:00:00.000Z","session":9,"request":2,"lowestAwaited":1}""",
-            lines[2].GetProperty("entries")[1].GetRawText());
+                + """11-21T00:00:00.000Z","session":9,"request":2,"lowestAwaited":1}""",
+            lines[2].GetProperty("entries")[1].GetRawText()
+        );
     }
 
     private static string AsText(MemoryDisk disk) => Printed(disk, output => new TextLogWriter(output));
@@ -83,16 +122,43 @@ public sealed class LogWriterTests
     private static MemoryDisk SampleLog()
     {
         var disk = new MemoryDisk();
-        using var log = WriteAheadLog.Open(disk, Identity, new WalOptions { SegmentBytes = 9 * 1024 * 1024 }, (_, _, _) => { });
+        using var log = WriteAheadLog.Open(
+            disk,
+            Identity,
+            new WalOptions { SegmentBytes = 9 * 1024 * 1024 },
+            (_, _, _) => { }
+        );
         var next = Encoded(1, new SessionPlace(9, 2, 1), new NextCommand("invoices", 5, Key: "order-1"));
         var create = Encoded(2, null, new CreateSequenceCommand("tickets", 100, 10, 5000));
-        Write(log, new LogRecord(new PersistBatch(0, new Term(3), MemberId.None, default, default, default, default), 1, MemberNotes.None));
-        Write(log, new LogRecord(new PersistBatch(0, new Term(3), new MemberId(2), default, default, new Entry[]
-        {
-            new(new LogIndex(1), new Term(3), EntryKind.NoOp, default),
-            new(new LogIndex(2), new Term(3), EntryKind.Command, next),
-            new(new LogIndex(3), new Term(3), EntryKind.Command, create),
-        }, default), 1, MemberNotes.None));
+        Write(
+            log,
+            new LogRecord(
+                new PersistBatch(0, new Term(3), MemberId.None, default, default, default, default),
+                1,
+                MemberNotes.None
+            )
+        );
+        Write(
+            log,
+            new LogRecord(
+                new PersistBatch(
+                    0,
+                    new Term(3),
+                    new MemberId(2),
+                    default,
+                    default,
+                    new Entry[]
+                    {
+                        new(new LogIndex(1), new Term(3), EntryKind.NoOp, default),
+                        new(new LogIndex(2), new Term(3), EntryKind.Command, next),
+                        new(new LogIndex(3), new Term(3), EntryKind.Command, create),
+                    },
+                    default
+                ),
+                1,
+                MemberNotes.None
+            )
+        );
         log.Seal();
         log.Write([1, 2, 3]);
         log.Flush();

@@ -19,7 +19,10 @@ public sealed class ClusterOptionsTests : IDisposable
         for (var id = 1; id <= 2; id++)
         {
             await using var cluster = await _options.OpenAsync(parsed, TestContext.Current.CancellationToken);
-            Assert.Equal(id, await cluster.Client.Sequence("ids").NextAsync(cancellationToken: TestContext.Current.CancellationToken));
+            Assert.Equal(
+                id,
+                await cluster.Client.Sequence("ids").NextAsync(cancellationToken: TestContext.Current.CancellationToken)
+            );
         }
     }
 
@@ -27,8 +30,13 @@ public sealed class ClusterOptionsTests : IDisposable
     public async Task A_cluster_that_is_not_there_is_one_line()
     {
         var server = $"127.0.0.1:{FreePorts.Tcp()}";
-        var failure = await Assert.ThrowsAsync<CommandException>(() => _options.OpenAsync(Parse("--server", server), TestContext.Current.CancellationToken));
-        Assert.Equal($"no member of a cluster answers at {server}: 'ordo up' shows the address of each (api).", failure.Message);
+        var failure = await Assert.ThrowsAsync<CommandException>(() =>
+            _options.OpenAsync(Parse("--server", server), TestContext.Current.CancellationToken)
+        );
+        Assert.Equal(
+            $"no member of a cluster answers at {server}: 'ordo up' shows the address of each (api).",
+            failure.Message
+        );
     }
 
     [Fact]
@@ -38,7 +46,9 @@ public sealed class ClusterOptionsTests : IDisposable
         var nobody = new HostAndPort("127.0.0.1", FreePorts.Tcp());
         var waited = Stopwatch.StartNew();
 
-        await Assert.ThrowsAsync<CommandException>(() => SystemCluster.JoinAsync(nobody, timeout, TestContext.Current.CancellationToken));
+        await Assert.ThrowsAsync<CommandException>(() =>
+            SystemCluster.JoinAsync(nobody, timeout, TestContext.Current.CancellationToken)
+        );
 
         // A lower bound cannot fail because the machine is slow.
         Assert.True(waited.Elapsed > timeout * 0.8, $"It gave up after {waited.Elapsed}.");

@@ -16,7 +16,8 @@ public sealed class LineBatchesTests
     }
 
     [Fact]
-    public void No_more_lines_come_at_once_than_are_wanted() => Assert.Equal(["a\nb\n:2", "c\n:1"], Read(new Pieces("a\nb\nc\n"), maxLines: 2));
+    public void No_more_lines_come_at_once_than_are_wanted() =>
+        Assert.Equal(["a\nb\n:2", "c\n:1"], Read(new Pieces("a\nb\nc\n"), maxLines: 2));
 
     [Fact]
     public void A_line_may_be_as_long_as_a_message_and_no_longer()

@@ -57,7 +57,14 @@ public sealed class IdWatchTests : IDisposable
     {
         var asked = 0;
         var secondAsked = new TaskCompletionSource();
-        var watching = new IdWatch(new WatchPlan("s", Count: 1, TimeSpan.Zero, Json: false), AskAsync, _connections, counts, TextWriter.Null, _timers).RunAsync(_stop.Token);
+        var watching = new IdWatch(
+            new WatchPlan("s", Count: 1, TimeSpan.Zero, Json: false),
+            AskAsync,
+            _connections,
+            counts,
+            TextWriter.Null,
+            _timers
+        ).RunAsync(_stop.Token);
         await secondAsked.Task;
         await _stop.CancelAsync();
         return watching;

@@ -36,10 +36,12 @@ public sealed class ClassicCodecTests
     [InlineData("s|0|a|5")]
     [InlineData("S | 0 | a | 5")]
     [InlineData("d | 0 | a | 5")]
-    public void What_is_no_start_is_none(string text) => Assert.False(ClassicCodec.TryReadStart(Encoding.UTF8.GetBytes(text), out _));
+    public void What_is_no_start_is_none(string text) =>
+        Assert.False(ClassicCodec.TryReadStart(Encoding.UTF8.GetBytes(text), out _));
 
     [Fact]
-    public void A_name_that_is_no_utf8_is_none() => Assert.False(ClassicCodec.TryReadStart([.. "s | 0 | "u8, 0xC3, 0x28, .. " | 5"u8], out _));
+    public void A_name_that_is_no_utf8_is_none() =>
+        Assert.False(ClassicCodec.TryReadStart([.. "s | 0 | "u8, 0xC3, 0x28, .. " | 5"u8], out _));
 
     [Fact]
     public void Data_is_cut_at_the_first_two_delimiters_only()
@@ -68,14 +70,21 @@ public sealed class ClassicCodecTests
     [InlineData("a | 1 | 2 | 3")]
     [InlineData("b | 1")]
     [InlineData("a | 1x")]
-    public void What_is_no_acknowledgement_is_none(string text) => Assert.False(ClassicCodec.TryReadAck(Encoding.ASCII.GetBytes(text), out _));
+    public void What_is_no_acknowledgement_is_none(string text) =>
+        Assert.False(ClassicCodec.TryReadAck(Encoding.ASCII.GetBytes(text), out _));
 
     [Fact]
     public void Messages_are_written_as_published()
     {
         var into = new byte[ClassicCodec.MaxHeader];
-        Assert.Equal("s | 0 | a.txt | 5000", Text(into, ClassicCodec.WriteStart(into, new ClassicStart(0, "a.txt", 5000, IsMarked: false))));
-        Assert.Equal("s | 0 | a.txt | 05000", Text(into, ClassicCodec.WriteStart(into, new ClassicStart(0, "a.txt", 5000, IsMarked: true))));
+        Assert.Equal(
+            "s | 0 | a.txt | 5000",
+            Text(into, ClassicCodec.WriteStart(into, new ClassicStart(0, "a.txt", 5000, IsMarked: false)))
+        );
+        Assert.Equal(
+            "s | 0 | a.txt | 05000",
+            Text(into, ClassicCodec.WriteStart(into, new ClassicStart(0, "a.txt", 5000, IsMarked: true)))
+        );
         Assert.Equal("d | 3 | ", Text(into, ClassicCodec.WriteDataHeader(into, 3)));
         Assert.Equal("a | 1 | 1024", Text(into, ClassicCodec.WriteStartAck(into, 1, 1024, isMarked: false)));
         Assert.Equal("a | 1 | 01024", Text(into, ClassicCodec.WriteStartAck(into, 1, 1024, isMarked: true)));
@@ -86,8 +95,22 @@ public sealed class ClassicCodecTests
     public void The_longest_messages_fit()
     {
         var into = new byte[ClassicCodec.MaxHeader];
-        Assert.NotEqual(0, ClassicCodec.WriteStart(into, new ClassicStart(ClassicCodec.MaxNumber, new string('x', 255), ClassicCodec.MaxNumber, IsMarked: true)));
-        Assert.NotEqual(0, ClassicCodec.WriteStartAck(into.AsSpan(0, ClassicCodec.MaxAck), ClassicCodec.MaxNumber + 1, int.MaxValue, isMarked: true));
+        Assert.NotEqual(
+            0,
+            ClassicCodec.WriteStart(
+                into,
+                new ClassicStart(ClassicCodec.MaxNumber, new string('x', 255), ClassicCodec.MaxNumber, IsMarked: true)
+            )
+        );
+        Assert.NotEqual(
+            0,
+            ClassicCodec.WriteStartAck(
+                into.AsSpan(0, ClassicCodec.MaxAck),
+                ClassicCodec.MaxNumber + 1,
+                int.MaxValue,
+                isMarked: true
+            )
+        );
     }
 
     [Fact]
@@ -98,8 +121,25 @@ public sealed class ClassicCodecTests
         var into = new byte[ClassicCodec.MaxHeader];
         for (var i = 0; i < 2000; i++)
         {
-            var name = string.Concat(Enumerable.Range(0, random.Below(20)).Select(_ => random.Below(4) switch { 0 => " | ", 1 => "0", 2 => "ж", _ => "x" }));
-            var start = new ClassicStart(random.Between(0, ClassicCodec.MaxNumber), name, random.Between(0, ClassicCodec.MaxNumber), random.Chance(0.5));
+            var name = string.Concat(
+                Enumerable
+                    .Range(0, random.Below(20))
+                    .Select(_ =>
+                        random.Below(4) switch
+                        {
+                            0 => " | ",
+                            1 => "0",
+                            2 => "ж",
+                            _ => "x",
+                        }
+                    )
+            );
+            var start = new ClassicStart(
+                random.Between(0, ClassicCodec.MaxNumber),
+                name,
+                random.Between(0, ClassicCodec.MaxNumber),
+                random.Chance(0.5)
+            );
             var size = ClassicCodec.WriteStart(into, start);
             Assert.True(ClassicCodec.TryReadStart(into.AsSpan(0, size), out var read), $"seed {seed}");
             Assert.Equal(start, read);

@@ -169,7 +169,10 @@ public sealed class ClassicReceiverTests
         }
 
         Assert.Equal((1, 1), (_shell.Machine.Sessions, _shell.Machine.Scheduled));
-        Assert.Equal(_shell.Now + (ClassicReceiver.SilenceLimit - TimeSpan.FromMilliseconds(1)), _shell.Machine.Deadline);
+        Assert.Equal(
+            _shell.Now + (ClassicReceiver.SilenceLimit - TimeSpan.FromMilliseconds(1)),
+            _shell.Machine.Deadline
+        );
     }
 
     [Fact]

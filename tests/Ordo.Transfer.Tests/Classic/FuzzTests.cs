@@ -10,13 +10,40 @@ public sealed class FuzzTests
 {
     private const int Steps = 50_000;
 
-    private static readonly string[] Pieces = ["s", "d", "a", " | ", " |", "| ", "0", "1", "2", "07", "-1", "999999999999999999999", "x", "..", "/", "\0", "ж", ""];
+    private static readonly string[] Pieces =
+    [
+        "s",
+        "d",
+        "a",
+        " | ",
+        " |",
+        "| ",
+        "0",
+        "1",
+        "2",
+        "07",
+        "-1",
+        "999999999999999999999",
+        "x",
+        "..",
+        "/",
+        "\0",
+        "ж",
+        "",
+    ];
 
     [Fact]
     public void No_datagram_breaks_a_receiver_and_nobody_gets_more_than_he_sends()
     {
         var random = new SeededRandom((ulong)TestSeed.Get());
-        var shell = new MemoryShell(new ClassicReceiverOptions { MaxSessions = 8, BufferSize = 200, OffersFast = true });
+        var shell = new MemoryShell(
+            new ClassicReceiverOptions
+            {
+                MaxSessions = 8,
+                BufferSize = 200,
+                OffersFast = true,
+            }
+        );
         var balance = new Dictionary<Peer, long>();
         for (var i = 0; i < Steps; i++)
         {
@@ -43,7 +70,10 @@ public sealed class FuzzTests
 
         shell.AnswerForDisk();
         shell.Pass(TimeSpan.FromSeconds(4));
-        Assert.True((shell.Machine.Sessions, shell.Machine.Scheduled, shell.Open) == (0, 0, 0), $"{shell.Machine.Sessions} sessions, {shell.Open} files");
+        Assert.True(
+            (shell.Machine.Sessions, shell.Machine.Scheduled, shell.Open) == (0, 0, 0),
+            $"{shell.Machine.Sessions} sessions, {shell.Open} files"
+        );
         Assert.NotEmpty(shell.Files);
     }
 
@@ -60,7 +90,10 @@ public sealed class FuzzTests
             var step = sender.Begin(now);
             for (var i = 0; i < 100 && step is SenderStep.Wait or SenderStep.Send or SenderStep.Read; i++)
             {
-                step = step == SenderStep.Read ? sender.Filled(now) : sender.Receive(server, random.Chance(0.5) ? RightAnswer(sender, random) : Datagram(random));
+                step =
+                    step == SenderStep.Read
+                        ? sender.Filled(now)
+                        : sender.Receive(server, random.Chance(0.5) ? RightAnswer(sender, random) : Datagram(random));
                 Assert.InRange(sender.Outstanding.Length, step == SenderStep.NoRoom ? 0 : 1, 65_507);
             }
 
@@ -74,7 +107,11 @@ public sealed class FuzzTests
     private static byte[] RightAnswer(ClassicSender sender, SeededRandom random)
     {
         var size = random.Between(20, 2000);
-        return Encoding.UTF8.GetBytes(ClassicCodec.TryReadData(sender.Outstanding, out var sequence, out _) ? $"a | {sequence + 1}" : $"a | 1 | {size}");
+        return Encoding.UTF8.GetBytes(
+            ClassicCodec.TryReadData(sender.Outstanding, out var sequence, out _)
+                ? $"a | {sequence + 1}"
+                : $"a | 1 | {size}"
+        );
     }
 
     private static byte[] Datagram(SeededRandom random)
@@ -82,9 +119,13 @@ public sealed class FuzzTests
         switch (random.Below(4))
         {
             case 0:
-                return Encoding.UTF8.GetBytes(string.Concat(Enumerable.Range(0, random.Below(8)).Select(_ => Pieces[random.Below(Pieces.Length)])));
+                return Encoding.UTF8.GetBytes(
+                    string.Concat(Enumerable.Range(0, random.Below(8)).Select(_ => Pieces[random.Below(Pieces.Length)]))
+                );
             case 1:
-                return Encoding.UTF8.GetBytes($"{"sd"[random.Below(2)]} | {random.Below(4)} | {Pieces[random.Below(Pieces.Length)]} | {random.Below(4)}");
+                return Encoding.UTF8.GetBytes(
+                    $"{"sd"[random.Below(2)]} | {random.Below(4)} | {Pieces[random.Below(Pieces.Length)]} | {random.Below(4)}"
+                );
             case 2:
                 return Encoding.UTF8.GetBytes($"{"da"[random.Below(2)]} | {random.Below(5)} | {random.Below(2000)}");
             default:

@@ -4,14 +4,29 @@ using Ordo.Transfer.Machine.Classic;
 
 namespace Ordo.Transfer.Tests.Classic;
 
-/// <summary>Sender and receiver of the classic protocol over a link that loses, doubles, delays and reorders a fifth of the datagrams both ways (specs/s04 §6).</summary>
+/// <summary>
+/// Sender and receiver of the classic protocol over a link that loses, doubles, delays and reorders a fifth of the
+/// datagrams both ways (specs/s04 §6).
+/// </summary>
 public sealed class LossyTransferTests
 {
     private const int Header = 8;
 
-    /// <summary>Sizes around one datagram and around two, of which the header takes <see cref="Header"/> bytes.</summary>
+    /// <summary>
+    /// Sizes around one datagram and around two, of which the header takes <see cref="Header"/> bytes.
+    /// </summary>
     public static TheoryData<int> Sizes =>
-        [0, 1, 1024 - Header - 1, 1024 - Header, 1024 - Header + 1, (2 * (1024 - Header)) - 1, 2 * (1024 - Header), 5_000, 100_000];
+        [
+            0,
+            1,
+            1024 - Header - 1,
+            1024 - Header,
+            1024 - Header + 1,
+            (2 * (1024 - Header)) - 1,
+            2 * (1024 - Header),
+            5_000,
+            100_000,
+        ];
 
     [Theory]
     [MemberData(nameof(Sizes))]
@@ -37,15 +52,23 @@ public sealed class LossyTransferTests
         AssertArrives(seed, Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat(" | ", 20_000))), 512);
     }
 
-    /// <summary>A file of few messages may come twice: when all of them are late, nothing tells their second transmission from a client that sends it again.</summary>
+    /// <summary>
+    /// A file of few messages may come twice: when all of them are late, nothing tells their second transmission from a
+    /// client that sends it again.
+    /// </summary>
     private static void AssertArrives(ulong seed, byte[] content, int bufferSize)
     {
         var world = new LossyWorld(seed, content, bufferSize);
         var end = world.Run();
         Assert.True(end == SenderStep.Done, $"seed {seed}: {end}");
         Assert.NotEmpty(world.Receiver.Files);
-        Assert.All(world.Receiver.Files, file => Assert.True(content.AsSpan().SequenceEqual(file.Bytes), $"seed {seed}"));
-        Assert.True(world.Receiver.Files.Count == 1 || content.Length <= 3 * bufferSize, $"seed {seed}: {world.Receiver.Files.Count} files");
+        Assert.All(world.Receiver.Files, file =>
+            Assert.True(content.AsSpan().SequenceEqual(file.Bytes), $"seed {seed}")
+        );
+        Assert.True(
+            world.Receiver.Files.Count == 1 || content.Length <= 3 * bufferSize,
+            $"seed {seed}: {world.Receiver.Files.Count} files"
+        );
         world.Receiver.Pass(ClassicReceiver.SilenceLimit);
         Assert.Equal((0, 0), (world.Receiver.Machine.Sessions, world.Receiver.Open));
     }

@@ -5,14 +5,18 @@ using Ordo.Transfer.Machine.Classic;
 namespace Ordo.Transfer.Tests.Classic;
 
 /// <summary>
-/// A sender and a receiver in memory, with a link between them that loses, doubles and delays a fifth of the datagrams each way, so that they overtake each other, and a clock that jumps from event
-/// to event. After <see cref="MaxLosses"/> losses without progress it loses none until there is some: five in a row end a transfer, as they should, and two once the file stands.
+/// A sender and a receiver in memory, with a link between them that loses, doubles and delays a fifth of the datagrams
+/// each way, so that they overtake each other, and a clock that jumps from event to event. After
+/// <see cref="MaxLosses"/> losses without progress it loses none until there is some: five in a row end a transfer, as
+/// they should, and two once the file stands.
 /// </summary>
 internal sealed class LossyWorld
 {
     private const int MaxLosses = ClassicSender.MaxTransmissions - 1;
 
-    /// <summary>The receiver answers for one second after the end: the second transmission from then on must find an answer.</summary>
+    /// <summary>
+    /// The receiver answers for one second after the end: the second transmission from then on must find an answer.
+    /// </summary>
     private const int MaxLossesAfterEnd = 1;
 
     private const double Share = 0.2;

@@ -11,7 +11,8 @@ internal sealed class MemoryShell : IClassicEffects
     private readonly Dictionary<long, (string Name, MemoryStream Bytes)> _open = [];
     private readonly Queue<long> _finishing = new();
 
-    public MemoryShell(ClassicReceiverOptions? options = null) => Machine = new ClassicReceiver(options ?? new ClassicReceiverOptions(), this);
+    public MemoryShell(ClassicReceiverOptions? options = null) =>
+        Machine = new ClassicReceiver(options ?? new ClassicReceiverOptions(), this);
 
     public ClassicReceiver Machine { get; }
 
@@ -129,7 +130,8 @@ internal sealed class MemoryShell : IClassicEffects
 
     void IClassicEffects.Drop(long session) => Assert.True(_open.Remove(session), "It drops what there is not.");
 
-    void IClassicEffects.Tell(ClassicEvent happened, Peer from, ClassicStart start, long received) => Told.Add(happened);
+    void IClassicEffects.Tell(ClassicEvent happened, Peer from, ClassicStart start, long received) =>
+        Told.Add(happened);
 
     void IClassicEffects.TellFull(Peer from) => NotTaken++;
 

@@ -32,5 +32,6 @@ public sealed class RecentRefusalsTests
         Assert.True(IsNew(0, 0, new ClassicStart(0, "a", 5, IsMarked: false)));
     }
 
-    private bool IsNew(double seconds, ushort port, ClassicStart start) => _refusals.IsNew(default(Instant) + TimeSpan.FromSeconds(seconds), new Peer(1, port), start);
+    private bool IsNew(double seconds, ushort port, ClassicStart start) =>
+        _refusals.IsNew(default(Instant) + TimeSpan.FromSeconds(seconds), new Peer(1, port), start);
 }

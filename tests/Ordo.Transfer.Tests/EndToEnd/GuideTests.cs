@@ -7,7 +7,11 @@ namespace Ordo.Transfer.Tests.EndToEnd;
 public sealed class GuideTests : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new();
-    private readonly Dictionary<string, string> _ports = new[] { "7600", "7601", "7610" }.ToDictionary(port => port, _ => $"{FreePorts.Udp()}", StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _ports = new[] { "7600", "7601", "7610" }.ToDictionary(
+        port => port,
+        _ => $"{FreePorts.Udp()}",
+        StringComparer.Ordinal
+    );
     private readonly List<RunningProgram> _servers = [];
 
     public ValueTask InitializeAsync()
@@ -40,10 +44,23 @@ public sealed class GuideTests : IAsyncLifetime
 
         string[] expected =
         [
-            "README.md", "README.md.1", "README.md.2", "classic-through-the-relay.md", "docs", "docs/PAGE.md", "read-this.md", "through-the-relay.md",
+            "README.md",
+            "README.md.1",
+            "README.md.2",
+            "classic-through-the-relay.md",
+            "docs",
+            "docs/PAGE.md",
+            "read-this.md",
+            "through-the-relay.md",
         ];
         var inbox = _folder["inbox"];
-        Assert.Equal(expected, Directory.EnumerateFileSystemEntries(inbox, "*", SearchOption.AllDirectories).Select(path => Path.GetRelativePath(inbox, path)).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            expected,
+            Directory
+                .EnumerateFileSystemEntries(inbox, "*", SearchOption.AllDirectories)
+                .Select(path => Path.GetRelativePath(inbox, path))
+                .Order(StringComparer.Ordinal)
+        );
     }
 
     private async Task StartAsync(string line)
@@ -60,5 +77,12 @@ public sealed class GuideTests : IAsyncLifetime
         Assert.True(code == 0, $"{line}: {string.Join('\n', errors)}");
     }
 
-    private string WithPorts(string line) => Regex.Replace(line, @"\b(7600|7601|7610)\b", port => _ports[port.Value], RegexOptions.ExplicitCapture, TimeSpan.FromSeconds(1));
+    private string WithPorts(string line) =>
+        Regex.Replace(
+            line,
+            @"\b(7600|7601|7610)\b",
+            port => _ports[port.Value],
+            RegexOptions.ExplicitCapture,
+            TimeSpan.FromSeconds(1)
+        );
 }

@@ -6,7 +6,9 @@ using System.Text;
 
 namespace Ordo.Transfer.Tests.EndToEnd;
 
-/// <summary>The verbs as processes, with a client and a server that were written from the description of the protocol.</summary>
+/// <summary>
+/// The verbs as processes, with a client and a server that were written from the description of the protocol.
+/// </summary>
 [Tier(TestTier.Integration)]
 public sealed class ProgramTests : IDisposable
 {
@@ -55,11 +57,24 @@ public sealed class ProgramTests : IDisposable
         await server.LineAsync(line => line == "ready");
         foreach (var size in new[] { 0, 1, 5000 })
         {
-            await using var sender = TransferProgram.Start("send", $"127.0.0.1:{port}", Write($"{size}", size), $"f{size}");
+            await using var sender = TransferProgram.Start(
+                "send",
+                $"127.0.0.1:{port}",
+                Write($"{size}", size),
+                $"f{size}"
+            );
             var (code, output, errors) = await sender.FinishedAsync();
             Assert.Empty(errors);
             Assert.Equal(0, code);
-            Assert.Equal(["Client starting...", "Start message was sent to the server", "a | 1 | 1024", "Sending the file now... "], output.Where(line => !line.StartsWith("Timeout happend", StringComparison.Ordinal)).Take(4));
+            Assert.Equal(
+                [
+                    "Client starting...",
+                    "Start message was sent to the server",
+                    "a | 1 | 1024",
+                    "Sending the file now... ",
+                ],
+                output.Where(line => !line.StartsWith("Timeout happend", StringComparison.Ordinal)).Take(4)
+            );
             Assert.Equal("File transmitted successfuly", output[^1]);
             Assert.Equal(File.ReadAllBytes(_here[$"{size}"]), File.ReadAllBytes(_there[$"f{size}"]));
         }
@@ -78,7 +93,12 @@ public sealed class ProgramTests : IDisposable
             }
         }
 
-        await receiver.LineAsync(line => line.StartsWith("Client was inactive for 3s, the session will be deleted ('127.0.0.1', ", StringComparison.Ordinal));
+        await receiver.LineAsync(line =>
+            line.StartsWith(
+                "Client was inactive for 3s, the session will be deleted ('127.0.0.1', ",
+                StringComparison.Ordinal
+            )
+        );
         Assert.Equal(0, await receiver.InterruptAsync());
         Assert.Empty(_there.Names);
     }
@@ -105,12 +125,22 @@ public sealed class ProgramTests : IDisposable
         Assert.SkipWhen(OperatingSystem.IsWindows(), "needs ulimit");
         var port = Port();
 
-        // As on a file system of small files: a write beyond is an error, and no signal. Without W^X the runtime makes no large file of its own.
-        await using var receiver = RunningProgram.Shell(_here.Path, $"trap '' XFSZ; ulimit -f 2048; DOTNET_EnableWriteXorExecute=0 exec ./ordo transfer receive {port} --dir '{_there.Path}' --classic");
+        // As on a file system of small files: a write beyond is an error, and no signal. Without W^X the runtime makes
+        // no large file of its own.
+        await using var receiver = RunningProgram.Shell(
+            _here.Path,
+            $"trap '' XFSZ; ulimit -f 2048; DOTNET_EnableWriteXorExecute=0 exec ./ordo transfer receive {port} --dir '{_there.Path}' --classic"
+        );
         await receiver.LineAsync(line => line == Ready);
-        await using (var large = TransferProgram.Start("send", $"127.0.0.1:{port}", Write("large", 3_000_000), "--classic"))
+        await using (
+            var large = TransferProgram.Start("send", $"127.0.0.1:{port}", Write("large", 3_000_000), "--classic")
+        )
         {
-            Assert.Contains("'large' from 127.0.0.1:", await receiver.ErrorAsync(line => line.Contains("is not stored", StringComparison.Ordinal)), StringComparison.Ordinal);
+            Assert.Contains(
+                "'large' from 127.0.0.1:",
+                await receiver.ErrorAsync(line => line.Contains("is not stored", StringComparison.Ordinal)),
+                StringComparison.Ordinal
+            );
         }
 
         await using var small = TransferProgram.Start("send", $"127.0.0.1:{port}", Write("small", 10_000), "--classic");
@@ -121,11 +151,21 @@ public sealed class ProgramTests : IDisposable
     [Fact]
     public async Task A_file_larger_than_the_file_system_allows_is_refused_and_the_next_is_taken()
     {
-        // The limit of the shell stands for that of the file system: the system answers with the same error once the signal is ignored. The runtime would map a file that is larger.
+        // The limit of the shell stands for that of the file system: the system answers with the same error once the
+        // signal is ignored. The runtime would map a file that is larger.
         var port = Port();
-        await using var receiver = RunningProgram.Shell(_there.Path, $"trap '' XFSZ && ulimit -f 2048 && DOTNET_EnableWriteXorExecute=0 exec ./ordo transfer receive {port} --dir .");
+        await using var receiver = RunningProgram.Shell(
+            _there.Path,
+            $"trap '' XFSZ && ulimit -f 2048 && DOTNET_EnableWriteXorExecute=0 exec ./ordo transfer receive {port} --dir ."
+        );
         await receiver.LineAsync(line => line == Ready);
-        await using var sender = TransferProgram.Start("send", $"127.0.0.1:{port}", "--all", Write("large", 5_000_000), Write("small", 10));
+        await using var sender = TransferProgram.Start(
+            "send",
+            $"127.0.0.1:{port}",
+            "--all",
+            Write("large", 5_000_000),
+            Write("small", 10)
+        );
         var (code, output, errors) = await sender.FinishedAsync();
         Assert.Equal(1, code);
         Assert.Contains("cannot be written there", Assert.Single(errors), StringComparison.Ordinal);
@@ -151,21 +191,47 @@ public sealed class ProgramTests : IDisposable
         var port = Port();
         await using var receiver = TransferProgram.Start("receive", port, "--dir", _there.Path, "--classic", "--json");
         await receiver.ErrorAsync(line => line.Contains("Ctrl-C ends it", StringComparison.Ordinal));
-        await using var sender = TransferProgram.Start("send", $"127.0.0.1:{port}", "--all", Write("a", 10), Write("b", 0), "--classic", "--json");
+        await using var sender = TransferProgram.Start(
+            "send",
+            $"127.0.0.1:{port}",
+            "--all",
+            Write("a", 10),
+            Write("b", 0),
+            "--classic",
+            "--json"
+        );
         var (code, output, _) = await sender.FinishedAsync();
         Assert.Equal(0, code);
         Assert.All(output, line => Assert.Contains("\"mode\":\"classic\"", line, StringComparison.Ordinal));
         Assert.Equal(2, output.Count);
-        await receiver.LineAsync(line => line.Contains("\"event\":\"stored\",\"name\":\"b\"", StringComparison.Ordinal));
+        await receiver.LineAsync(line =>
+            line.Contains("\"event\":\"stored\",\"name\":\"b\"", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
     public async Task Every_file_has_its_line_of_json_whatever_became_of_it()
     {
         var port = Port();
-        await using var receiver = TransferProgram.Start("receive", port, "--dir", _there.Path, "--max-size", "99", "--json");
+        await using var receiver = TransferProgram.Start(
+            "receive",
+            port,
+            "--dir",
+            _there.Path,
+            "--max-size",
+            "99",
+            "--json"
+        );
         await receiver.ErrorAsync(line => line.Contains("Ctrl-C ends it", StringComparison.Ordinal));
-        await using var sender = TransferProgram.Start("send", $"127.0.0.1:{port}", "--all", Write("small", 99), Write("large", 100), Write(@"back\slash", 1), "--json");
+        await using var sender = TransferProgram.Start(
+            "send",
+            $"127.0.0.1:{port}",
+            "--all",
+            Write("small", 99),
+            Write("large", 100),
+            Write(@"back\slash", 1),
+            "--json"
+        );
         var (code, output, errors) = await sender.FinishedAsync();
         Assert.Equal(1, code);
         Assert.Equal(3, output.Count);
@@ -173,7 +239,9 @@ public sealed class ProgramTests : IDisposable
         Assert.Contains(output, line => line.Contains("\"name\":\"back/slash\",\"size\":1,", StringComparison.Ordinal));
         Assert.Contains(output, line => line.Contains("\"name\":\"large\",\"error\":", StringComparison.Ordinal));
         Assert.Contains("99", Assert.Single(errors), StringComparison.Ordinal);
-        await receiver.LineAsync(line => line.Contains("\"event\":\"refused\",\"name\":\"large\"", StringComparison.Ordinal));
+        await receiver.LineAsync(line =>
+            line.Contains("\"event\":\"refused\",\"name\":\"large\"", StringComparison.Ordinal)
+        );
 
         await using var unheard = TransferProgram.Start("send", $"127.0.0.1:{Port()}", _here["small"], "--json");
         (code, output, errors) = await unheard.FinishedAsync();

@@ -23,8 +23,16 @@ public sealed class ReceiverTests : IDisposable
     public async Task Ten_clients_at_a_time_are_all_served()
     {
         using var receiver = new RunningClassic(new InboxOptions(_there.Path));
-        var clients = Enumerable.Range(0, 10).Select(client => Task.Factory.StartNew(
-            () => receiver.Send(Write($"{client}", client * 20_000), $"f{client}"), TestContext.Current.CancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+        var clients = Enumerable
+            .Range(0, 10)
+            .Select(client =>
+                Task.Factory.StartNew(
+                    () => receiver.Send(Write($"{client}", client * 20_000), $"f{client}"),
+                    TestContext.Current.CancellationToken,
+                    TaskCreationOptions.LongRunning,
+                    TaskScheduler.Default
+                )
+            );
         Assert.All(await Task.WhenAll(clients), step => Assert.Equal(SenderStep.Done, step));
         for (var client = 0; client < 10; client++)
         {
@@ -37,7 +45,10 @@ public sealed class ReceiverTests : IDisposable
     [Fact]
     public void Larger_datagrams_are_used_where_the_receiver_takes_them()
     {
-        using var receiver = new RunningClassic(new InboxOptions(_there.Path), new ClassicReceiverOptions { BufferSize = 65_507 });
+        using var receiver = new RunningClassic(
+            new InboxOptions(_there.Path),
+            new ClassicReceiverOptions { BufferSize = 65_507 }
+        );
         Assert.Equal(SenderStep.Done, receiver.Send(Write("a", 10_000_000), "a"));
         Assert.Equal(File.ReadAllBytes(_here["a"]), File.ReadAllBytes(_there["a"]));
     }
@@ -73,7 +84,10 @@ public sealed class ReceiverTests : IDisposable
     public async Task Nothing_that_strangers_send_disturbs_others()
     {
         var random = new SeededRandom((ulong)TestSeed.Get());
-        using var receiver = new RunningClassic(new InboxOptions(_there.Path) { Overwrite = true }, new ClassicReceiverOptions { MaxSessions = 16 });
+        using var receiver = new RunningClassic(
+            new InboxOptions(_there.Path) { Overwrite = true },
+            new ClassicReceiverOptions { MaxSessions = 16 }
+        );
         var strangers = Enumerable.Range(0, 6).Select(_ => Connect(receiver)).ToList();
         using var client = Connect(receiver);
         await AskAsync(client, "s | 0 | client | 2000", "a | 1 | 1024");
@@ -100,7 +114,9 @@ public sealed class ReceiverTests : IDisposable
         switch (random.Below(5))
         {
             case 0:
-                return Encoding.UTF8.GetBytes($"s | {random.Below(3)} | {names[random.Below(names.Length)]} | {(random.Chance(0.2) ? "0" : "")}{random.Below(4)}");
+                return Encoding.UTF8.GetBytes(
+                    $"s | {random.Below(3)} | {names[random.Below(names.Length)]} | {(random.Chance(0.2) ? "0" : "")}{random.Below(4)}"
+                );
             case 1:
                 return Encoding.UTF8.GetBytes($"s | {random.NextBits()} | x | {random.NextBits() >> random.Below(64)}");
             case 2:
@@ -130,7 +146,10 @@ public sealed class ReceiverTests : IDisposable
         return socket;
     }
 
-    /// <summary>Sends a message and waits for its answer, sending again where the system dropped one of them. Answers to what was asked before may come, too, when that was sent again.</summary>
+    /// <summary>
+    /// Sends a message and waits for its answer, sending again where the system dropped one of them. Answers to what
+    /// was asked before may come, too, when that was sent again.
+    /// </summary>
     private static async Task AskAsync(Socket socket, string message, string expected)
     {
         const int MaxTries = 30;
@@ -143,7 +162,10 @@ public sealed class ReceiverTests : IDisposable
             limit.CancelAfter(TimeSpan.FromSeconds(2));
             try
             {
-                while (Encoding.UTF8.GetString(buffer, 0, await socket.ReceiveAsync(buffer, limit.Token)) is var answer && answer != expected)
+                while (
+                    Encoding.UTF8.GetString(buffer, 0, await socket.ReceiveAsync(buffer, limit.Token)) is var answer
+                    && answer != expected
+                )
                 {
                     others.Add(answer);
                 }

@@ -37,20 +37,23 @@ internal sealed class RunningClassic : IReceiverLines, IDisposable
         using var port = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
         using var file = SourceFile.Open(path);
         using var console = new SenderConsole(isClassicShown: false);
-        return new ClassicSend(port, Local.ToPeer(), console).Run(file, name, isMarked: false, TestContext.Current.CancellationToken);
+        return new ClassicSend(port, Local.ToPeer(), console).Run(
+            file,
+            name,
+            isMarked: false,
+            TestContext.Current.CancellationToken
+        );
     }
 
-    void IReceiverLines.Ready()
-    {
-    }
+    void IReceiverLines.Ready() { }
 
-    void IReceiverLines.Happened(ClassicEvent happened, Peer from, ClassicStart start, long received)
-    {
-    }
+    void IReceiverLines.Happened(ClassicEvent happened, Peer from, ClassicStart start, long received) { }
 
-    void IReceiverLines.Completed(Peer from, string asked, string name, long size, bool isFast) => Files.Enqueue((asked, name));
+    void IReceiverLines.Completed(Peer from, string asked, string name, long size, bool isFast) =>
+        Files.Enqueue((asked, name));
 
-    void IReceiverLines.GivenUp(FileEnd end, Peer from, string asked, long size, string reason) => Troubles.Enqueue(end.Line(from, asked, reason));
+    void IReceiverLines.GivenUp(FileEnd end, Peer from, string asked, long size, string reason) =>
+        Troubles.Enqueue(end.Line(from, asked, reason));
 
     void IReceiverLines.Trouble(string line) => Troubles.Enqueue(line);
 

@@ -4,11 +4,27 @@ using Ordo.Transfer.Machine.Records;
 
 namespace Ordo.Transfer.Tests.Fast;
 
-/// <summary>Streams of records as a sender could write them that is wrong here and there: most records are right, so that what follows them is read, too.</summary>
+/// <summary>
+/// Streams of records as a sender could write them that is wrong here and there: most records are right, so that what
+/// follows them is read, too.
+/// </summary>
 internal sealed class AnyRecords(SeededRandom random)
 {
     /// <summary>Names of files, some of which are none.</summary>
-    public static readonly string[] Names = ["a", "b", "d/c", "d/e/f", "d", "..", "/x", "", "g\0", ".h.1.ordo-part", "ж"];
+    public static readonly string[] Names =
+    [
+        "a",
+        "b",
+        "d/c",
+        "d/e/f",
+        "d",
+        "..",
+        "/x",
+        "",
+        "g\0",
+        ".h.1.ordo-part",
+        "ж",
+    ];
 
     private static readonly long[] Sizes = [0, 1, 50, 50, 300, 1 << 20, (1 << 20) + 7, 5 << 20, long.MaxValue];
 

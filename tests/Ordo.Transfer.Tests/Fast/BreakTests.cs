@@ -10,7 +10,8 @@ public sealed class BreakTests : IDisposable
     private readonly TwoDirectories _files = new();
     private readonly SendItem[] _items;
 
-    public BreakTests() => _items = [.. Enumerable.Range(0, Files).Select(i => new SendItem(_files.Write($"{i}", 50 + i), $"{i}"))];
+    public BreakTests() =>
+        _items = [.. Enumerable.Range(0, Files).Select(i => new SendItem(_files.Write($"{i}", 50 + i), $"{i}"))];
 
     public void Dispose() => _files.Dispose();
 
@@ -35,7 +36,13 @@ public sealed class BreakTests : IDisposable
 
     private void AssertEachIsThereOnce(Sending sending)
     {
-        Assert.Equal(_items.Select(item => item.Name).Order(StringComparer.Ordinal), Directory.GetFileSystemEntries(_files.There).Select(path => System.IO.Path.GetFileName(path)).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            _items.Select(item => item.Name).Order(StringComparer.Ordinal),
+            Directory
+                .GetFileSystemEntries(_files.There)
+                .Select(path => System.IO.Path.GetFileName(path))
+                .Order(StringComparer.Ordinal)
+        );
         Assert.All(_items.Index(), item =>
         {
             _files.AssertSame(item.Item.Name, item.Item.Name);

@@ -5,8 +5,9 @@ using Ordo.Transfer.Machine.Wire;
 namespace Ordo.Transfer.Tests.Fast;
 
 /// <summary>
-/// Stands between a sender and a receiver. Until it is mended no acknowledgement passes, so that the sender hears of nothing that is stored; then the session is declared to be gone, as after a break that the sender has not
-/// waited for.
+/// Stands between a sender and a receiver. Until it is mended no acknowledgement passes, so that the sender hears of
+/// nothing that is stored; then the session is declared to be gone, as after a break that the sender has not waited
+/// for.
 /// </summary>
 internal sealed class BreakableLink : IDisposable
 {
@@ -41,7 +42,10 @@ internal sealed class BreakableLink : IDisposable
 
     private static Socket Open()
     {
-        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp) { ReceiveBufferSize = 4 << 20 };
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp)
+        {
+            ReceiveBufferSize = 4 << 20,
+        };
         socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         return socket;
     }

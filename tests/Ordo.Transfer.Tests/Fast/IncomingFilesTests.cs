@@ -18,7 +18,14 @@ public sealed class IncomingFilesTests : IDisposable
     public void Room_is_set_aside_for_what_is_still_to_come_and_for_nothing_else()
     {
         var inbox = Open();
-        using var file = IncomingFile.TryBegin(inbox, new OpenPartials(), new Offer(0, "a", 100, 0), () => false, out _, out _)!;
+        using var file = IncomingFile.TryBegin(
+            inbox,
+            new OpenPartials(),
+            new Offer(0, "a", 100, 0),
+            () => false,
+            out _,
+            out _
+        )!;
         Assert.Equal(100, inbox.Room.Reserved);
         file.Begin(0);
         file.Write(new byte[60]);
@@ -32,7 +39,10 @@ public sealed class IncomingFilesTests : IDisposable
     {
         var inbox = Open();
         var offer = new Offer(0, "a", 2 * Offer.ResumableSize, 0);
-        File.WriteAllBytes(inbox.PartialPath("a", IncomingFile.IdentityOf(new FileIdentity("a", offer.Size, 0))), new byte[1_000]);
+        File.WriteAllBytes(
+            inbox.PartialPath("a", IncomingFile.IdentityOf(new FileIdentity("a", offer.Size, 0))),
+            new byte[1_000]
+        );
         using var file = IncomingFile.TryBegin(inbox, new OpenPartials(), offer, () => false, out _, out _)!;
         file.Resume();
         Assert.Equal(1_000, file.Resumed);
@@ -69,7 +79,10 @@ public sealed class IncomingFilesTests : IDisposable
     [Fact]
     public void An_error_that_nobody_foresaw_ends_its_own_session_and_is_told()
     {
-        using var session = new IncomingSession(Open()) { OnCompleted = () => throw new InvalidOperationException("unforeseen") };
+        using var session = new IncomingSession(Open())
+        {
+            OnCompleted = () => throw new InvalidOperationException("unforeseen"),
+        };
         session.Records.Write(new Offer(0, "a", Content.Length, 0));
         session.Send(0, Content);
         session.Join();
@@ -175,7 +188,8 @@ public sealed class IncomingFilesTests : IDisposable
         Assert.Equal(["a"], _directory.Names);
     }
 
-    private static Offer Sent(string path, byte[] content) => new(0, path, content.Length, 0, IncomingSession.Digest(content));
+    private static Offer Sent(string path, byte[] content) =>
+        new(0, path, content.Length, 0, IncomingSession.Digest(content));
 
     private Inbox Open(InboxOptions? options = null) => Inbox.Open(options ?? new InboxOptions(_directory.Path));
 }

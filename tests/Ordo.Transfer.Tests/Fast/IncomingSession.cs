@@ -10,7 +10,10 @@ using Ordo.Transfer.Storage;
 
 namespace Ordo.Transfer.Tests.Fast;
 
-/// <summary>The files of a session of one sender, with their thread, and no network before them: records go into the stream, replies come out.</summary>
+/// <summary>
+/// The files of a session of one sender, with their thread, and no network before them: records go into the stream,
+/// replies come out.
+/// </summary>
 internal sealed class IncomingSession : IReceiverLines, IDisposable
 {
     /// <summary>How long anything may take: the machine does much else.</summary>
@@ -41,7 +44,10 @@ internal sealed class IncomingSession : IReceiverLines, IDisposable
     public static byte[] Digest(byte[] content) => SHA256.HashData(content);
 
     /// <summary>The next thing that the receiver says.</summary>
-    public Reply Next() => _replies.TryTake(out var reply, (int)Limit.TotalMilliseconds, TestContext.Current.CancellationToken) ? reply : throw new TimeoutException("The receiver says nothing.");
+    public Reply Next() =>
+        _replies.TryTake(out var reply, (int)Limit.TotalMilliseconds, TestContext.Current.CancellationToken)
+            ? reply
+            : throw new TimeoutException("The receiver says nothing.");
 
     /// <summary>Sends a file after its offer.</summary>
     public void Send(int file, byte[] content)
@@ -54,13 +60,9 @@ internal sealed class IncomingSession : IReceiverLines, IDisposable
     /// <summary>Waits until it has ended by itself.</summary>
     public void Join() => Assert.True(_thread.Join(Limit), "It does not end.");
 
-    public void Ready()
-    {
-    }
+    public void Ready() { }
 
-    public void Happened(ClassicEvent happened, Peer from, ClassicStart start, long received)
-    {
-    }
+    public void Happened(ClassicEvent happened, Peer from, ClassicStart start, long received) { }
 
     public void Completed(Peer from, string asked, string name, long size, bool isFast) => OnCompleted();
 

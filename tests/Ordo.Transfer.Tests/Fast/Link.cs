@@ -2,16 +2,30 @@ using Ordo.Machine;
 
 namespace Ordo.Transfer.Tests.Fast;
 
-/// <summary>What a path does to datagrams, the same in both directions but for the rate and the queue, which only the way to the receiver has.</summary>
+/// <summary>
+/// What a path does to datagrams, the same in both directions but for the rate and the queue, which only the way to the
+/// receiver has.
+/// </summary>
 /// <param name="Delay">The time one way.</param>
 /// <param name="Loss">The part that is lost at random, 0 to 1.</param>
-/// <param name="Jitter">Up to this much is added to the delay of each datagram, so that they overtake each other.</param>
+/// <param name="Jitter">
+/// Up to this much is added to the delay of each datagram, so that they overtake each other.
+/// </param>
 /// <param name="Rate">Bytes per microsecond that pass the narrowest link; 0 has no such limit.</param>
 /// <param name="Queue">Bytes that may wait there.</param>
 /// <param name="Duplicated">The part that arrives twice.</param>
-internal sealed record Path(TimeSpan Delay, double Loss = 0, TimeSpan Jitter = default, double Rate = 0, long Queue = 0, double Duplicated = 0)
+internal sealed record Path(
+    TimeSpan Delay,
+    double Loss = 0,
+    TimeSpan Jitter = default,
+    double Rate = 0,
+    long Queue = 0,
+    double Duplicated = 0
+)
 {
-    /// <summary>The part that is held back, 0 to 1, and how long: rare ones that come so late that they count as lost.</summary>
+    /// <summary>
+    /// The part that is held back, 0 to 1, and how long: rare ones that come so late that they count as lost.
+    /// </summary>
     public (double Part, TimeSpan By) Held { get; init; }
 
     /// <summary>When nothing passes at all.</summary>
@@ -62,7 +76,11 @@ internal sealed class Link(Path path, SeededRandom random, bool isNarrow)
         {
             if (!random.Chance(path.Loss))
             {
-                var at = leaves + path.Delay + random.Between(TimeSpan.Zero, path.Jitter) + (random.Chance(path.Held.Part) ? path.Held.By : TimeSpan.Zero);
+                var at =
+                    leaves
+                    + path.Delay
+                    + random.Between(TimeSpan.Zero, path.Jitter)
+                    + (random.Chance(path.Held.Part) ? path.Held.By : TimeSpan.Zero);
                 _onTheWay.Enqueue((arrive, at), (at.Microseconds, _count++));
             }
         }

@@ -5,7 +5,10 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Tests.Fast;
 
-/// <summary>Stands between a sender and a receiver, hears everything and passes it on, and before each datagram of the sender says to him what it likes in the receiver's name.</summary>
+/// <summary>
+/// Stands between a sender and a receiver, hears everything and passes it on, and before each datagram of the sender
+/// says to him what it likes in the receiver's name.
+/// </summary>
 internal sealed class Meddler : IDisposable
 {
     private const long PollMicroseconds = 500;

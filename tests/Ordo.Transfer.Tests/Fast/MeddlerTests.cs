@@ -17,7 +17,9 @@ public sealed class MeddlerTests : IDisposable
     [Fact]
     public void Who_has_no_key_cannot_say_that_a_session_is_gone()
     {
-        Send(_key, (head, _) => head.Kind == DatagramKind.Data ? Meddler.Datagram(DatagramKind.Gone, head.Session) : null);
+        Send(_key, (head, _) =>
+            head.Kind == DatagramKind.Data ? Meddler.Datagram(DatagramKind.Gone, head.Session) : null
+        );
         _files.AssertSame("file", "file");
     }
 
@@ -30,22 +32,31 @@ public sealed class MeddlerTests : IDisposable
 
     [Fact]
     public void Without_a_key_a_refusal_counts_at_once() =>
-        Assert.Throws<CommandException>(() => Send(key: null, (head, hello) => head.Kind == DatagramKind.Hello ? Refuse(hello, Refusal.NeedsKey) : null));
+        Assert.Throws<CommandException>(() =>
+            Send(key: null, (head, hello) => head.Kind == DatagramKind.Hello ? Refuse(hello, Refusal.NeedsKey) : null)
+        );
 
     [Fact]
     public void A_size_that_was_not_offered_is_not_taken()
     {
-        Send(key: null, (head, hello) => head.Kind == DatagramKind.Hello ? Accept(hello, helloSize: ushort.MaxValue) : null);
+        Send(key: null, (head, hello) =>
+            head.Kind == DatagramKind.Hello ? Accept(hello, helloSize: ushort.MaxValue) : null
+        );
         _files.AssertSame("file", "file");
     }
 
-    private static byte[] Refuse(byte[] hello, Refusal why) => Meddler.Datagram(DatagramKind.Refuse, 0, [.. NonceOf(hello), (byte)why]);
+    private static byte[] Refuse(byte[] hello, Refusal why) =>
+        Meddler.Datagram(DatagramKind.Refuse, 0, [.. NonceOf(hello), (byte)why]);
 
     private static byte[] Accept(byte[] hello, int helloSize)
     {
         var body = new ByteWriter();
         new Accept(helloSize, Window: 1 << 20).Write(body);
-        return Meddler.Datagram(DatagramKind.Accept, session: 1, [.. new byte[Nonce.Size], .. NonceOf(hello), .. body.Written]);
+        return Meddler.Datagram(
+            DatagramKind.Accept,
+            session: 1,
+            [.. new byte[Nonce.Size], .. NonceOf(hello), .. body.Written]
+        );
     }
 
     private static ReadOnlySpan<byte> NonceOf(byte[] hello) => hello.AsSpan(Datagram.HeadSize, Nonce.Size);

@@ -12,10 +12,10 @@ public sealed class OpenPartialsTests
         using var asked = new ManualResetEventSlim();
         var (isStopped, isTaken) = (false, true);
         var waiting = new Thread(() => isTaken = open.TryTake("file", () =>
-        {
-            asked.Set();
-            return Volatile.Read(ref isStopped);
-        }));
+            {
+                asked.Set();
+                return Volatile.Read(ref isStopped);
+            }));
         waiting.Start();
         asked.Wait(TestContext.Current.CancellationToken);
         Volatile.Write(ref isStopped, true);

@@ -9,7 +9,10 @@ namespace Ordo.Transfer.Tests.Fast;
 /// <summary>The records that a sender makes of its files, while others change them.</summary>
 public sealed class OutgoingFilesTests : IDisposable
 {
-    /// <summary>A file of which the stream holds a small part only, so that its reader is held up in its midst; too small to wait for the receiver's word.</summary>
+    /// <summary>
+    /// A file of which the stream holds a small part only, so that its reader is held up in its midst; too small to
+    /// wait for the receiver's word.
+    /// </summary>
     private const int Size = (int)Offer.ResumableSize - 1;
 
     private readonly TwoDirectories _files = new();
@@ -134,7 +137,10 @@ public sealed class OutgoingFilesTests : IDisposable
         Assert.Contains("there is no file", _results.ProblemOf(0), StringComparison.Ordinal);
     }
 
-    /// <summary>Writes into the file. Its time is set too, since the clock of a file system may stand still for some milliseconds.</summary>
+    /// <summary>
+    /// Writes into the file. Its time is set too, since the clock of a file system may stand still for some
+    /// milliseconds.
+    /// </summary>
     private void Change()
     {
         var modified = File.GetLastWriteTimeUtc(_item.Path);

@@ -15,19 +15,14 @@ internal sealed class RecordingPort() : UdpPort(Bind(new IPEndPoint(IPAddress.Lo
         return Sent[^1].Datagram;
     }
 
-    public override void Flush()
-    {
-    }
+    public override void Flush() { }
 
     public override int Receive() => 0;
 
-    public override ReadOnlySpan<byte> Received(int index, out Peer from) => throw new InvalidOperationException("Nothing is received.");
+    public override ReadOnlySpan<byte> Received(int index, out Peer from) =>
+        throw new InvalidOperationException("Nothing is received.");
 
-    public override void Wait(long microseconds)
-    {
-    }
+    public override void Wait(long microseconds) { }
 
-    public override void Wake()
-    {
-    }
+    public override void Wake() { }
 }

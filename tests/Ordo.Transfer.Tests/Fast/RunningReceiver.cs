@@ -16,12 +16,28 @@ internal sealed class RunningReceiver : IReceiverLines, IDisposable
     private readonly Receiver _receiver;
     private readonly Thread _thread;
 
-    public RunningReceiver(string directory, TransferKey? key = null, int port = 0, InboxOptions? inbox = null, FastReceiverOptions? options = null)
+    public RunningReceiver(
+        string directory,
+        TransferKey? key = null,
+        int port = 0,
+        InboxOptions? inbox = null,
+        FastReceiverOptions? options = null
+    )
     {
         _port = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, port));
         var opened = Inbox.Open((inbox ?? new InboxOptions(directory)) with { Directory = directory });
         var fast = new FastReceiver(_port, opened, this, (options ?? new FastReceiverOptions()) with { Key = key });
-        _receiver = new Receiver(_port, opened, this, new ClassicReceiverOptions { OffersFast = true, MaxSessions = options?.MaxSessions ?? ClassicReceiverOptions.DefaultMaxSessions }, fast);
+        _receiver = new Receiver(
+            _port,
+            opened,
+            this,
+            new ClassicReceiverOptions
+            {
+                OffersFast = true,
+                MaxSessions = options?.MaxSessions ?? ClassicReceiverOptions.DefaultMaxSessions,
+            },
+            fast
+        );
         _thread = new Thread(_receiver.Run);
         _thread.Start();
     }
@@ -34,13 +50,9 @@ internal sealed class RunningReceiver : IReceiverLines, IDisposable
 
     public System.Collections.Concurrent.ConcurrentQueue<(FileEnd End, string Name)> GivenUps { get; } = new();
 
-    public void Ready()
-    {
-    }
+    public void Ready() { }
 
-    public void Happened(ClassicEvent happened, Peer from, ClassicStart start, long received)
-    {
-    }
+    public void Happened(ClassicEvent happened, Peer from, ClassicStart start, long received) { }
 
     public void Completed(Peer from, string asked, string name, long size, bool isFast) => Names.Enqueue(name);
 

@@ -15,10 +15,21 @@ internal sealed class Sending : ISenderLines, IDisposable
     private readonly bool _stopsUnderWay;
     private readonly TaskCompletionSource _isUnderWay = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public Sending(IPEndPoint to, IReadOnlyList<SendItem> items, TransferKey? key = null, TimeSpan? patience = null, long underWay = 1, bool stopsUnderWay = false)
+    public Sending(
+        IPEndPoint to,
+        IReadOnlyList<SendItem> items,
+        TransferKey? key = null,
+        TimeSpan? patience = null,
+        long underWay = 1,
+        bool stopsUnderWay = false
+    )
     {
         (UnderWay, _stopsUnderWay) = (underWay, stopsUnderWay);
-        var options = new FastSendOptions(to.ToString()) { Key = key, Patience = patience ?? FastSendOptions.DefaultPatience };
+        var options = new FastSendOptions(to.ToString())
+        {
+            Key = key,
+            Patience = patience ?? FastSendOptions.DefaultPatience,
+        };
         _send = new FastSend(_port, to.ToPeer(), items, options, this);
     }
 
@@ -41,13 +52,12 @@ internal sealed class Sending : ISenderLines, IDisposable
 
     public void Run() => _send.Run(_stop.Token);
 
-    public Task RunAsync() => Task.Factory.StartNew(Run, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    public Task RunAsync() =>
+        Task.Factory.StartNew(Run, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     public void Stop() => _stop.Cancel();
 
-    public void Classic(string line)
-    {
-    }
+    public void Classic(string line) { }
 
     public void Progress(string name, long done, long size)
     {

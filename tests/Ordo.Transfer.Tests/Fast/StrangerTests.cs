@@ -20,12 +20,20 @@ public sealed class StrangerTests : IDisposable
     private int _stored;
     private Instant _now = new(1_000_000);
 
-    public StrangerTests() => _receiver = new FastReceiver(_port, Inbox.Open(new InboxOptions(_files.There)), new CountedLines(() => Interlocked.Increment(ref _refusals), () => Interlocked.Increment(ref _stored)), new FastReceiverOptions());
+    public StrangerTests() =>
+        _receiver = new FastReceiver(
+            _port,
+            Inbox.Open(new InboxOptions(_files.There)),
+            new CountedLines(() => Interlocked.Increment(ref _refusals), () => Interlocked.Increment(ref _stored)),
+            new FastReceiverOptions()
+        );
 
     [Fact]
     public void Nobody_gets_more_bytes_than_came_in_his_name()
     {
-        foreach (var size in (int[])[1, 20, Datagram.HeadSize, 100, 300, Hello.MinSize - 1, Hello.MinSize, 1_232, 65_507])
+        foreach (
+            var size in (int[])[1, 20, Datagram.HeadSize, 100, 300, Hello.MinSize - 1, Hello.MinSize, 1_232, 65_507]
+        )
         {
             foreach (var kind in Enum.GetValues<DatagramKind>())
             {
@@ -70,7 +78,10 @@ public sealed class StrangerTests : IDisposable
         _receiver.Tick(_now);
         Assert.Equal(session, Begin());
         Assert.Equal(1, _receiver.Sessions);
-        Assert.Equal([0UL, 1UL, 2UL, 3UL], _port.Sent.Select(sent => Datagram.TryRead(sent.Datagram, out var head) ? head.Number : ulong.MaxValue));
+        Assert.Equal(
+            [0UL, 1UL, 2UL, 3UL],
+            _port.Sent.Select(sent => Datagram.TryRead(sent.Datagram, out var head) ? head.Number : ulong.MaxValue)
+        );
     }
 
     [Fact]
@@ -98,7 +109,12 @@ public sealed class StrangerTests : IDisposable
         using var isAtDisk = new ManualResetEventSlim();
         using var goesOn = new ManualResetEventSlim();
         var isTold = false;
-        var receiver = new FastReceiver(_port, Inbox.Open(new InboxOptions(_files.There)), new CountedLines(() => isTold = true, Stop), new FastReceiverOptions { StopPatience = TimeSpan.FromMilliseconds(20) });
+        var receiver = new FastReceiver(
+            _port,
+            Inbox.Open(new InboxOptions(_files.There)),
+            new CountedLines(() => isTold = true, Stop),
+            new FastReceiverOptions { StopPatience = TimeSpan.FromMilliseconds(20) }
+        );
         receiver.Receive(_now, new Peer(7, 7), Greeting(Hello.MinSize, DatagramKind.Hello, 1));
         Assert.True(Datagram.TryRead(_port.Sent[^1].Datagram, out var head));
         receiver.Receive(_now, new Peer(7, 7), Data(head.Session, 0, 0, 0, EmptyFile()));
@@ -118,7 +134,23 @@ public sealed class StrangerTests : IDisposable
     [Fact]
     public void Numbers_at_the_ends_of_their_ranges_end_nothing()
     {
-        ulong[] numbers = [0, 1, 63, 64, 8_127, 8_128, 8_191, 8_192, 8_254, 1UL << 61, (1UL << 62) - 1, 1UL << 62, long.MaxValue, ulong.MaxValue];
+        ulong[] numbers =
+        [
+            0,
+            1,
+            63,
+            64,
+            8_127,
+            8_128,
+            8_191,
+            8_192,
+            8_254,
+            1UL << 61,
+            (1UL << 62) - 1,
+            1UL << 62,
+            long.MaxValue,
+            ulong.MaxValue,
+        ];
         var session = Begin();
         foreach (var number in numbers)
         {
@@ -211,12 +243,28 @@ public sealed class StrangerTests : IDisposable
         _receiver.Tick(_now);
         Assert.Equal(0, _receiver.Sessions);
         _receiver.Dispose();
-        Assert.True(_stored > 0 && _refusals > 0, $"{_stored} files were stored and {_refusals} refused: it goes no deeper.");
-        Assert.Equal(["here", "there"], Directory.EnumerateFileSystemEntries(System.IO.Path.GetDirectoryName(_files.There)!).Select(System.IO.Path.GetFileName).Order(StringComparer.Ordinal));
+        Assert.True(
+            _stored > 0 && _refusals > 0,
+            $"{_stored} files were stored and {_refusals} refused: it goes no deeper."
+        );
+        Assert.Equal(
+            ["here", "there"],
+            Directory
+                .EnumerateFileSystemEntries(System.IO.Path.GetDirectoryName(_files.There)!)
+                .Select(System.IO.Path.GetFileName)
+                .Order(StringComparer.Ordinal)
+        );
         foreach (var path in Directory.EnumerateFiles(_files.There, "*", SearchOption.AllDirectories))
         {
             var name = System.IO.Path.GetRelativePath(_files.There, path);
-            Assert.True(name.EndsWith(".ordo-part", StringComparison.Ordinal) ? new FileInfo(path).Length < Offer.ResumableSize * 2 : Array.Exists(AnyRecords.Names, known => name == known || name.StartsWith($"{known}.", StringComparison.Ordinal)), name);
+            Assert.True(
+                name.EndsWith(".ordo-part", StringComparison.Ordinal)
+                    ? new FileInfo(path).Length < Offer.ResumableSize * 2
+                    : Array.Exists(AnyRecords.Names, known =>
+                        name == known || name.StartsWith($"{known}.", StringComparison.Ordinal)
+                    ),
+                name
+            );
         }
     }
 
@@ -236,7 +284,11 @@ public sealed class StrangerTests : IDisposable
             if (datagram.Length >= Datagram.HeadSize)
             {
                 // Half of them say that they belong to the session, and have the checksum that shows them undamaged.
-                new Datagram((DatagramKind)(0xC0 + random.Below(8)), random.Chance(0.5) ? session : random.NextBits(), (ulong)random.Below(1 << 20)).Write(datagram);
+                new Datagram(
+                    (DatagramKind)(0xC0 + random.Below(8)),
+                    random.Chance(0.5) ? session : random.NextBits(),
+                    (ulong)random.Below(1 << 20)
+                ).Write(datagram);
                 Datagram.Finish(datagram);
             }
 
@@ -248,7 +300,10 @@ public sealed class StrangerTests : IDisposable
         Assert.Empty(Directory.GetFileSystemEntries(_files.There));
     }
 
-    /// <summary>Sends a stream in pieces of any size, some twice, some never and some out of their order, with what else a frame has at random.</summary>
+    /// <summary>
+    /// Sends a stream in pieces of any size, some twice, some never and some out of their order, with what else a frame
+    /// has at random.
+    /// </summary>
     private void Scatter(ushort peer, ulong session, byte[] stream, SeededRandom random)
     {
         var pieces = new List<(int At, int Length)>();
@@ -262,7 +317,16 @@ public sealed class StrangerTests : IDisposable
             var (at, length) = pieces[random.Chance(0.7) ? number / 2 : random.Below(pieces.Count)];
             var floor = random.Chance(0.95) ? 0 : (ulong)random.Below(number + 10);
             var offset = random.Chance(0.98) ? (ulong)at : random.NextBits() >> random.Below(64);
-            Receive(new Peer(7, peer), Data(session, (ulong)(random.Chance(0.95) ? number : random.Below(number + 100)), floor, offset, stream.AsSpan(at, length)));
+            Receive(
+                new Peer(7, peer),
+                Data(
+                    session,
+                    (ulong)(random.Chance(0.95) ? number : random.Below(number + 100)),
+                    floor,
+                    offset,
+                    stream.AsSpan(at, length)
+                )
+            );
             _receiver.Tick(_now);
         }
     }
@@ -270,15 +334,12 @@ public sealed class StrangerTests : IDisposable
     /// <summary>Counts what is told of refusals and of files that are stored.</summary>
     private sealed class CountedLines(Action onTrouble, Action? onStored = null) : IReceiverLines
     {
-        public void Ready()
-        {
-        }
+        public void Ready() { }
 
-        void IReceiverLines.Happened(ClassicEvent happened, Peer from, ClassicStart start, long received)
-        {
-        }
+        void IReceiverLines.Happened(ClassicEvent happened, Peer from, ClassicStart start, long received) { }
 
-        void IReceiverLines.Completed(Peer from, string asked, string name, long size, bool isFast) => onStored?.Invoke();
+        void IReceiverLines.Completed(Peer from, string asked, string name, long size, bool isFast) =>
+            onStored?.Invoke();
 
         void IReceiverLines.GivenUp(FileEnd end, Peer from, string asked, long size, string reason)
         {

@@ -37,7 +37,11 @@ internal sealed class Stream
 
     public bool IsDone => Sender.Contiguous == Size;
 
-    public Instant Next => Instant.Max(Start, Instant.Min(Instant.Min(_there.Next, _back.Next), Instant.Min(Sender.Deadline, Receiver.Deadline)));
+    public Instant Next =>
+        Instant.Max(
+            Start,
+            Instant.Min(Instant.Min(_there.Next, _back.Next), Instant.Min(Sender.Deadline, Receiver.Deadline))
+        );
 
     /// <summary>How often something was due.</summary>
     public int Turns { get; private set; }
@@ -85,21 +89,38 @@ internal sealed class Stream
         if (Receiver.TryAcknowledge(now, _writer))
         {
             var bytes = _writer.ToArray();
-            _back.Send(bytes.Length + Overhead, at =>
-            {
-                Assert.True(AckFrame.TryRead(bytes, out var ack));
-                Assert.True(Sender.Receive(ack, at));
-            }, now);
+            _back.Send(
+                bytes.Length + Overhead,
+                at =>
+                {
+                    Assert.True(AckFrame.TryRead(bytes, out var ack));
+                    Assert.True(Sender.Receive(ack, at));
+                },
+                now
+            );
         }
 
         Assert.True(Receiver.Deadline > now, $"the receiver spins at {now}");
     }
 
-    private void Send(Segment segment, Instant now) => _there.Send(segment.Size + Overhead, at =>
-    {
-        if (Receiver.Receive(segment.Number, new DataFrame(segment.Floor, RepliesTaken: 0, segment.WantsAck, segment.Offset), segment.Size, at, out var known))
-        {
-            Array.Fill(_placed, value: true, (int)segment.Offset + known, segment.Size - known);
-        }
-    }, now);
+    private void Send(Segment segment, Instant now) =>
+        _there.Send(
+            segment.Size + Overhead,
+            at =>
+            {
+                if (
+                    Receiver.Receive(
+                        segment.Number,
+                        new DataFrame(segment.Floor, RepliesTaken: 0, segment.WantsAck, segment.Offset),
+                        segment.Size,
+                        at,
+                        out var known
+                    )
+                )
+                {
+                    Array.Fill(_placed, value: true, (int)segment.Offset + known, segment.Size - known);
+                }
+            },
+            now
+        );
 }

@@ -17,10 +17,17 @@ public sealed class StreamTests(ITestOutputHelper output)
     [InlineData(50, 100, 20)]
     public void A_stream_arrives_whole(int lossPercent, int roundTripMs, int jitterMs)
     {
-        var path = new Path(TimeSpan.FromMilliseconds(roundTripMs / 2.0) + TimeSpan.FromMicroseconds(20), lossPercent / 100.0, TimeSpan.FromMilliseconds(jitterMs), Duplicated: lossPercent / 100.0);
+        var path = new Path(
+            TimeSpan.FromMilliseconds(roundTripMs / 2.0) + TimeSpan.FromMicroseconds(20),
+            lossPercent / 100.0,
+            TimeSpan.FromMilliseconds(jitterMs),
+            Duplicated: lossPercent / 100.0
+        );
         var stream = new Stream(20_000_000, path, seed: 7);
         var took = stream.Run(default, Limit) - default(Instant);
-        output.WriteLine($"{stream.Size / took.TotalMicroseconds:0.0} MB/s, {stream.Sender.SentAgain} sent again, rate {stream.Sender.Congestion.Rate:0.0}, min rtt {stream.Sender.Congestion.MinRttUs}");
+        output.WriteLine(
+            $"{stream.Size / took.TotalMicroseconds:0.0} MB/s, {stream.Sender.SentAgain} sent again, rate {stream.Sender.Congestion.Rate:0.0}, min rtt {stream.Sender.Congestion.MinRttUs}"
+        );
         Assert.True(stream.IsDone);
         Assert.True(stream.IsWhole);
     }
@@ -30,7 +37,10 @@ public sealed class StreamTests(ITestOutputHelper output)
     [InlineData(5)]
     public void A_stream_goes_on_after_an_outage_in_which_everything_on_the_way_was_lost(int rate)
     {
-        var path = new Path(TimeSpan.FromMilliseconds(50), Rate: rate, Queue: rate * 100_000) { Outages = [(new Instant(2_000_000), new Instant(3_000_000))] };
+        var path = new Path(TimeSpan.FromMilliseconds(50), Rate: rate, Queue: rate * 100_000)
+        {
+            Outages = [(new Instant(2_000_000), new Instant(3_000_000))],
+        };
         var stream = new Stream(rate * 4_000_000L, path, seed: 3);
         var (now, turns) = (default(Instant), 0);
         for (stream.Turn(now); !stream.IsDone && turns < 5_000_000; turns++)
@@ -44,14 +54,20 @@ public sealed class StreamTests(ITestOutputHelper output)
         Assert.InRange(now.Microseconds, 0, 12_000_000);
     }
 
-    /// <summary>Packets use up all numbers of the window before time tells which of the first are lost; when the timer tells it nothing is on the way that would be answered.</summary>
+    /// <summary>
+    /// Packets use up all numbers of the window before time tells which of the first are lost; when the timer tells it
+    /// nothing is on the way that would be answered.
+    /// </summary>
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
     public void A_link_that_is_faster_than_losses_are_found_does_not_stand_still(int seed)
     {
-        var path = new Path(TimeSpan.FromMilliseconds(1), Loss: 0.01, Rate: 1_000, Queue: 4 << 20) { Held = (0.005, TimeSpan.FromMilliseconds(0.75)) };
+        var path = new Path(TimeSpan.FromMilliseconds(1), Loss: 0.01, Rate: 1_000, Queue: 4 << 20)
+        {
+            Held = (0.005, TimeSpan.FromMilliseconds(0.75)),
+        };
         var stream = new Stream(100_000_000, path, (ulong)seed);
         var took = stream.Run(default, Limit) - default(Instant);
         output.WriteLine($"{took.TotalMilliseconds} ms, {stream.Turns} turns, {stream.Sender.SentAgain} sent again");
@@ -71,7 +87,10 @@ public sealed class StreamTests(ITestOutputHelper output)
         Assert.InRange(stream.Turns, 1, 2_000);
     }
 
-    /// <summary>A sender that is patient asks a receiver that is away, with whatever is there to be sent, and goes on when it is back.</summary>
+    /// <summary>
+    /// A sender that is patient asks a receiver that is away, with whatever is there to be sent, and goes on when it is
+    /// back.
+    /// </summary>
     [Theory]
     [InlineData(1_163, 20_000_000)]
     [InlineData(1_383, 20_000_000)]
@@ -82,7 +101,10 @@ public sealed class StreamTests(ITestOutputHelper output)
     {
         var hours = TimeSpan.FromHours(3);
         var begin = new Instant(100_000);
-        var path = new Path(TimeSpan.FromMilliseconds(1), Rate: 100, Queue: 1_000_000) { Outages = [(begin, begin + hours)] };
+        var path = new Path(TimeSpan.FromMilliseconds(1), Rate: 100, Queue: 1_000_000)
+        {
+            Outages = [(begin, begin + hours)],
+        };
         var stream = new Stream(40_000_000, path, seed: 9, room: room);
         stream.Sender.Write(5_000_000);
         var now = stream.RunUntil(default, begin);
@@ -108,7 +130,12 @@ public sealed class StreamTests(ITestOutputHelper output)
     public void A_narrow_link_is_filled_also_when_it_loses(int lossPercent, int roundTripMs)
     {
         const double Rate = 10;
-        var path = new Path(TimeSpan.FromMilliseconds(roundTripMs / 2.0), lossPercent / 100.0, Rate: Rate, Queue: (long)(Rate * roundTripMs * 1000));
+        var path = new Path(
+            TimeSpan.FromMilliseconds(roundTripMs / 2.0),
+            lossPercent / 100.0,
+            Rate: Rate,
+            Queue: (long)(Rate * roundTripMs * 1000)
+        );
         var stream = new Stream(50_000_000, path, seed: 11);
         var took = stream.Run(default, Limit) - default(Instant);
         var part = stream.Size / took.TotalMicroseconds / Rate / (1 - (lossPercent / 100.0));
@@ -125,23 +152,40 @@ public sealed class StreamTests(ITestOutputHelper output)
     public void Streams_that_share_a_link_come_to_equal_parts(int roundTripMs, double queueOfProduct)
     {
         const double Rate = 10;
-        var path = new Path(TimeSpan.FromMilliseconds(roundTripMs / 2.0), Rate: Rate, Queue: (long)(Rate * roundTripMs * 1000 * queueOfProduct));
+        var path = new Path(
+            TimeSpan.FromMilliseconds(roundTripMs / 2.0),
+            Rate: Rate,
+            Queue: (long)(Rate * roundTripMs * 1000 * queueOfProduct)
+        );
         var shared = new Link(path, new SeededRandom(5), isNarrow: true);
         var second = TimeSpan.FromSeconds(1);
-        Stream[] streams = [new(400_000_000, path, seed: 1, shared), new(400_000_000, path, seed: 2, shared, default(Instant) + (2 * second))];
+        Stream[] streams =
+        [
+            new(400_000_000, path, seed: 1, shared),
+            new(400_000_000, path, seed: 2, shared, default(Instant) + (2 * second)),
+        ];
         RunAll(streams, default, 22 * second);
         var before = Array.ConvertAll(streams, stream => stream.Sender.Contiguous);
         RunAll(streams, default(Instant) + (22 * second), 10 * second);
         var parts = streams.Select((stream, i) => (stream.Sender.Contiguous - before[i]) / 10e6 / Rate).ToList();
         var index = parts.Sum() * parts.Sum() / (parts.Count * parts.Sum(part => part * part));
-        output.WriteLine($"parts {string.Join(", ", parts.Select(part => $"{part:0.00}"))}, Jain's index {index:0.000}");
+        output.WriteLine(
+            $"parts {string.Join(", ", parts.Select(part => $"{part:0.00}"))}, Jain's index {index:0.000}"
+        );
         Assert.InRange(index, 0.85, 1);
         Assert.InRange(parts.Sum(), 0.8, 1);
     }
 
     private static void RunAll(Stream[] streams, Instant now, TimeSpan time)
     {
-        for (var end = now + time; now < end; now = Instant.Max(now + TimeSpan.FromMicroseconds(1), new Instant(streams.Min(stream => stream.Next.Microseconds))))
+        for (
+            var end = now + time;
+            now < end;
+            now = Instant.Max(
+                    now + TimeSpan.FromMicroseconds(1),
+                    new Instant(streams.Min(stream => stream.Next.Microseconds))
+                )
+        )
         {
             foreach (var stream in streams.Where(stream => stream.Start <= now))
             {

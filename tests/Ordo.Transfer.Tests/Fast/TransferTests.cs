@@ -31,17 +31,22 @@ public sealed class TransferTests
     [Theory]
     [InlineData(0.05, 20)]
     [InlineData(0.2, 20)]
-    public void A_file_arrives_as_it_is_over_a_network_that_loses_delays_doubles_and_reorders(double loss, int roundTripMs)
+    public void A_file_arrives_as_it_is_over_a_network_that_loses_delays_doubles_and_reorders(
+        double loss,
+        int roundTripMs
+    )
     {
         using var files = new TwoDirectories();
         using var receiver = new RunningReceiver(files.There);
-        using var relay = new RelayThread(new RelayOptions(new IPEndPoint(IPAddress.Loopback, 0), receiver.Local)
-        {
-            Loss = loss,
-            Duplicated = loss,
-            Reordered = loss,
-            Delay = TimeSpan.FromMilliseconds(roundTripMs / 2.0),
-        });
+        using var relay = new RelayThread(
+            new RelayOptions(new IPEndPoint(IPAddress.Loopback, 0), receiver.Local)
+            {
+                Loss = loss,
+                Duplicated = loss,
+                Reordered = loss,
+                Delay = TimeSpan.FromMilliseconds(roundTripMs / 2.0),
+            }
+        );
         Sending.Run(relay.Local, new SendItem(files.Write("file", 5_000_000), "file"));
         files.AssertSame("file", "file");
         Assert.True(relay.Lost > 0);
@@ -52,7 +57,10 @@ public sealed class TransferTests
     {
         using var files = new TwoDirectories();
         using var receiver = new RunningReceiver(files.There);
-        var items = Enumerable.Range(0, 300).Select(i => new SendItem(files.Write($"a/{i % 7}/{i}", i * 37), $"a/{i % 7}/{i}")).ToArray();
+        var items = Enumerable
+            .Range(0, 300)
+            .Select(i => new SendItem(files.Write($"a/{i % 7}/{i}", i * 37), $"a/{i % 7}/{i}"))
+            .ToArray();
         var results = Sending.Run(receiver.Local, items);
         Assert.All(items.Index(), item =>
         {
@@ -96,7 +104,11 @@ public sealed class TransferTests
     {
         using var files = new TwoDirectories();
         using var receiver = new RunningReceiver(files.There, inbox: new InboxOptions("") { MaxSize = 999 });
-        var results = Sending.Run(receiver.Local, new SendItem(files.Write("large", 1_000), "large"), new SendItem(files.Write("small", 999), "small"));
+        var results = Sending.Run(
+            receiver.Local,
+            new SendItem(files.Write("large", 1_000), "large"),
+            new SendItem(files.Write("small", 999), "small")
+        );
         Assert.Contains("999", results.ProblemOf(0), StringComparison.Ordinal);
         Assert.Equal("small", results.NameOf(1));
     }
@@ -106,7 +118,13 @@ public sealed class TransferTests
     {
         using var files = new TwoDirectories();
         using var receiver = new RunningReceiver(files.There);
-        using var relay = new RelayThread(new RelayOptions(new IPEndPoint(IPAddress.Loopback, 0), receiver.Local) { Rate = Slow, Queue = TimeSpan.FromSeconds(2) });
+        using var relay = new RelayThread(
+            new RelayOptions(new IPEndPoint(IPAddress.Loopback, 0), receiver.Local)
+            {
+                Rate = Slow,
+                Queue = TimeSpan.FromSeconds(2),
+            }
+        );
         SendItem[] items = [new SendItem(files.Write("file", 24_000_000), "file")];
         using (var first = new Sending(relay.Local, items, underWay: 4_000_000, stopsUnderWay: true))
         {
@@ -129,8 +147,15 @@ public sealed class TransferTests
         var key = isKeyed ? new TransferKey("a key of thirty-two bytes, or so"u8.ToArray()) : null;
         var first = new RunningReceiver(files.There, key, FreePorts.Udp());
         var port = first.Local.Port;
-        using var relay = new RelayThread(new RelayOptions(new IPEndPoint(IPAddress.Loopback, 0), first.Local) { Rate = Slow });
-        using var sending = new Sending(relay.Local, [new SendItem(files.Write("file", 8_000_000), "file"), new SendItem(files.Write("next", 1_000), "next")], key, underWay: 3_000_000);
+        using var relay = new RelayThread(
+            new RelayOptions(new IPEndPoint(IPAddress.Loopback, 0), first.Local) { Rate = Slow }
+        );
+        using var sending = new Sending(
+            relay.Local,
+            [new SendItem(files.Write("file", 8_000_000), "file"), new SendItem(files.Write("next", 1_000), "next")],
+            key,
+            underWay: 3_000_000
+        );
         var running = sending.RunAsync();
         await sending.IsUnderWay.WaitAsync(TestContext.Current.CancellationToken);
         first.Dispose();
@@ -161,7 +186,13 @@ public sealed class TransferTests
         var key = new TransferKey("a key of thirty-two bytes, or so"u8.ToArray());
         using var receiver = new RunningReceiver(files.There, key);
         SendItem[] items = [new SendItem(files.Write("file", 3_000_000), "file")];
-        using (var keyed = new Sending(receiver.Local, items, new TransferKey("a key of thirty-two bytes, or so"u8.ToArray())))
+        using (
+            var keyed = new Sending(
+                receiver.Local,
+                items,
+                new TransferKey("a key of thirty-two bytes, or so"u8.ToArray())
+            )
+        )
         {
             keyed.Run();
             files.AssertSame("file", "file");
@@ -169,13 +200,21 @@ public sealed class TransferTests
 
         using var without = new Sending(receiver.Local, items);
         Assert.Contains("--key-file", Assert.Throws<CommandException>(without.Run).Message, StringComparison.Ordinal);
-        using var other = new Sending(receiver.Local, items, new TransferKey("another key of thirty-two bytes."u8.ToArray()));
+        using var other = new Sending(
+            receiver.Local,
+            items,
+            new TransferKey("another key of thirty-two bytes."u8.ToArray())
+        );
         using var open = new RunningReceiver(files.There);
         using var unasked = new Sending(open.Local, items, key);
         Task[] refused = [other.RunAsync(), unasked.RunAsync()];
         foreach (var each in refused)
         {
-            Assert.Contains("--key-file", (await Assert.ThrowsAsync<CommandException>(() => each)).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                "--key-file",
+                (await Assert.ThrowsAsync<CommandException>(() => each)).Message,
+                StringComparison.Ordinal
+            );
         }
     }
 
@@ -183,7 +222,15 @@ public sealed class TransferTests
     public void A_sender_without_a_receiver_says_so()
     {
         using var files = new TwoDirectories();
-        using var sending = new Sending(new IPEndPoint(IPAddress.Loopback, 9), [new SendItem(files.Write("file", 10), "file")], patience: TimeSpan.FromMilliseconds(400));
-        Assert.Contains("nobody answers", Assert.Throws<CommandException>(sending.Run).Message, StringComparison.Ordinal);
+        using var sending = new Sending(
+            new IPEndPoint(IPAddress.Loopback, 9),
+            [new SendItem(files.Write("file", 10), "file")],
+            patience: TimeSpan.FromMilliseconds(400)
+        );
+        Assert.Contains(
+            "nobody answers",
+            Assert.Throws<CommandException>(sending.Run).Message,
+            StringComparison.Ordinal
+        );
     }
 }

@@ -2,7 +2,9 @@ using System.Security.Cryptography;
 
 namespace Ordo.Transfer.Tests.Fast;
 
-/// <summary>Two directories of a test, one to send from and one to receive into, removed with everything in them.</summary>
+/// <summary>
+/// Two directories of a test, one to send from and one to receive into, removed with everything in them.
+/// </summary>
 internal sealed class TwoDirectories : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("ordo-transfer-").FullName;

@@ -5,7 +5,9 @@ using Ordo.Transfer.Tests.Fast;
 
 namespace Ordo.Transfer.Tests.Receiving;
 
-/// <summary>The start of a classic file is one datagram, which anybody can send in another's name: it must cost nobody anything.</summary>
+/// <summary>
+/// The start of a classic file is one datagram, which anybody can send in another's name: it must cost nobody anything.
+/// </summary>
 public sealed class ForgedStartTests : IDisposable
 {
     private readonly TwoDirectories _files = new();
@@ -27,7 +29,10 @@ public sealed class ForgedStartTests : IDisposable
     public async Task It_empties_no_file_that_is_there()
     {
         File.WriteAllText($"{_files.There}/thesis.pdf", "years of work");
-        using var receiver = new RunningReceiver(_files.There, inbox: new InboxOptions(_files.There) { Overwrite = true });
+        using var receiver = new RunningReceiver(
+            _files.There,
+            inbox: new InboxOptions(_files.There) { Overwrite = true }
+        );
         Assert.Equal("a | 1 | 1024", await AskAsync(receiver, "s | 0 | thesis.pdf | 0"));
         Assert.Equal("years of work", File.ReadAllText($"{_files.There}/thesis.pdf"));
     }

@@ -27,7 +27,9 @@ public sealed class GivenUpTests : IDisposable
     public async Task Files_whose_sender_has_gone_are_told()
     {
         using var receiver = new RunningReceiver(_files.There);
-        using var slow = new RelayThread(new RelayOptions(new IPEndPoint(IPAddress.Loopback, 0), receiver.Local) { Rate = 1_000_000 });
+        using var slow = new RelayThread(
+            new RelayOptions(new IPEndPoint(IPAddress.Loopback, 0), receiver.Local) { Rate = 1_000_000 }
+        );
         using (var sending = new Fast.Sending(slow.Local, [Item("a", 20_000_000), Item("b", 10)], stopsUnderWay: true))
         {
             await Assert.ThrowsAnyAsync<OperationCanceledException>(sending.RunAsync);

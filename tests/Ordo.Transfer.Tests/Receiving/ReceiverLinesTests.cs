@@ -6,7 +6,10 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Tests.Receiving;
 
-/// <summary>What a receiver prints: the lines of the published server for classic files, one for each file of the fast mode, one of JSON for each file that is stored or given up.</summary>
+/// <summary>
+/// What a receiver prints: the lines of the published server for classic files, one for each file of the fast mode, one
+/// of JSON for each file that is stored or given up.
+/// </summary>
 public sealed class ReceiverLinesTests
 {
     private static readonly Peer Anna = new(0x7F00_0001, 5000);
@@ -27,10 +30,17 @@ public sealed class ReceiverLinesTests
         string[] expected =
         [
             "Server is ready to recieve messages",
-            Lines($"starting message was recieved from client: ('{Address}', 5000)", "File name is: a", " Total size is: 5"),
+            Lines(
+                $"starting message was recieved from client: ('{Address}', 5000)",
+                "File name is: a",
+                " Total size is: 5"
+            ),
             "Size of the data sent until now: 5, file_size = 5",
             "File download complete=========================================================",
-            Lines("File download complete=========================================================", "'a' is there already: the new file is 'a.1'."),
+            Lines(
+                "File download complete=========================================================",
+                "'a' is there already: the new file is 'a.1'."
+            ),
         ];
         Assert.Equal(expected, _output);
         Assert.Empty(_errors);
@@ -59,7 +69,10 @@ public sealed class ReceiverLinesTests
 
         lines.Happened(ClassicEvent.Silent, Anna, new ClassicStart(0, "b", 5, IsMarked: false), 3);
         Assert.Equal(["refused", "failed", "damaged", "dropped", "dropped"], _output.Select(EventOf));
-        Assert.Equal($$"""{"event":"refused","name":"a","size":5,"from":"{{Address}}:5000","reason":"so it is"}""", _output[0]);
+        Assert.Equal(
+            $$"""{"event":"refused","name":"a","size":5,"from":"{{Address}}:5000","reason":"so it is"}""",
+            _output[0]
+        );
         Assert.Equal(3, _errors.Count); // Of senders that have gone the session tells.
     }
 

@@ -14,8 +14,14 @@ public sealed class SendListTests : IDisposable
     public void Files_of_a_folder_come_in_the_order_of_their_names_below_its_own()
     {
         var folder = Folder("music", "b", "a", "deep/c");
-        Assert.Equal(["music/a", "music/b", "music/deep/c"], SendList.Of([folder], all: true).Select(item => item.Name));
-        Assert.Equal(["other/a", "other/b", "other/deep/c"], SendList.Of([folder, "other"], all: false).Select(item => item.Name));
+        Assert.Equal(
+            ["music/a", "music/b", "music/deep/c"],
+            SendList.Of([folder], all: true).Select(item => item.Name)
+        );
+        Assert.Equal(
+            ["other/a", "other/b", "other/deep/c"],
+            SendList.Of([folder, "other"], all: false).Select(item => item.Name)
+        );
     }
 
     [Theory]
@@ -24,14 +30,21 @@ public sealed class SendListTests : IDisposable
     public void A_folder_without_files_is_said(bool all)
     {
         Directory.CreateDirectory(_here["empty/in/it"]);
-        Assert.Equal($"there is no file in '{_here["empty"]}': put one there, or leave the folder out.", FailureOf([_here["empty"]], all));
+        Assert.Equal(
+            $"there is no file in '{_here["empty"]}': put one there, or leave the folder out.",
+            FailureOf([_here["empty"]], all)
+        );
     }
 
     [Fact]
     public void More_files_than_a_session_takes_are_said()
     {
         var folder = Folder("many", "1", "2", "3");
-        Assert.Contains("these are 3 files, and one session takes 2", Assert.Throws<CommandException>(() => SendList.Of([folder], all: true, maxFiles: 2)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "these are 3 files, and one session takes 2",
+            Assert.Throws<CommandException>(() => SendList.Of([folder], all: true, maxFiles: 2)).Message,
+            StringComparison.Ordinal
+        );
         Assert.Equal(3, SendList.Of([folder], all: true, maxFiles: 3).Count);
     }
 
@@ -45,8 +58,16 @@ public sealed class SendListTests : IDisposable
         socket.Bind(new UnixDomainSocketEndPoint(_here["mixed/socket"]));
         Assert.Equal(["mixed/file"], SendList.Of([folder], all: true).Select(item => item.Name));
         Assert.Equal(_here["mixed/link"], Assert.Single(SendList.Of([_here["mixed/link"]], all: false)).Path);
-        Assert.StartsWith($"'{_here["mixed/socket"]}' is no regular file", FailureOf([_here["mixed/socket"]], all: false), StringComparison.Ordinal);
-        Assert.StartsWith("'/dev/null' is no regular file", FailureOf(["/dev/null"], all: true), StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"'{_here["mixed/socket"]}' is no regular file",
+            FailureOf([_here["mixed/socket"]], all: false),
+            StringComparison.Ordinal
+        );
+        Assert.StartsWith(
+            "'/dev/null' is no regular file",
+            FailureOf(["/dev/null"], all: true),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -65,7 +86,8 @@ public sealed class SendListTests : IDisposable
         Assert.Equal(part, new SendItem("x", $"{part}/{part}/{part}").BareName);
     }
 
-    private static string FailureOf(string[] words, bool all) => Assert.Throws<CommandException>(() => SendList.Of(words, all)).Message;
+    private static string FailureOf(string[] words, bool all) =>
+        Assert.Throws<CommandException>(() => SendList.Of(words, all)).Message;
 
     private string Folder(string folder, params string[] files)
     {

@@ -37,7 +37,11 @@ public sealed class SendReportTests : IDisposable
         _results.SetSize(1, 42);
         _results.Take(new Reply(ReplyKind.Stored, 1));
         Tell(json: true);
-        Assert.StartsWith("{\"file\":\"here/b\",\"name\":\"b\",\"size\":42,", Assert.Single(Lines()), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "{\"file\":\"here/b\",\"name\":\"b\",\"size\":42,",
+            Assert.Single(Lines()),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

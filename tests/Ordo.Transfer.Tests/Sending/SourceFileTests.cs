@@ -10,7 +10,10 @@ public sealed class SourceFileTests
     {
         const string Untold = "/proc/cpuinfo";
         Assert.SkipUnless(File.Exists(Untold), "needs /proc");
-        Assert.Equal($"the system does not tell the size of '{Untold}': copy it, and send the copy.", Assert.Throws<SourceFileException>(() => SourceFile.Open(Untold)).Message);
+        Assert.Equal(
+            $"the system does not tell the size of '{Untold}': copy it, and send the copy.",
+            Assert.Throws<SourceFileException>(() => SourceFile.Open(Untold)).Message
+        );
     }
 
     [Fact]

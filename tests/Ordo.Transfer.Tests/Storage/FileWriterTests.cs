@@ -65,7 +65,14 @@ public sealed class FileWriterTests : IDisposable
     public async Task What_broken_transfers_left_a_day_ago_is_removed_while_others_go_on()
     {
         using var writer = new FileWriter(Inbox.Open(new InboxOptions(_directory.Path)), () => _answered.Release());
-        foreach (var (name, age) in ((string, TimeSpan)[])[(".old.1.ordo-part", InboxOptions.LeftoverAge * 2), (".young.1.ordo-part", InboxOptions.LeftoverAge / 2), ("old", InboxOptions.LeftoverAge * 2)])
+        foreach (
+            var (name, age) in ((string, TimeSpan)[])
+                [
+                    (".old.1.ordo-part", InboxOptions.LeftoverAge * 2),
+                    (".young.1.ordo-part", InboxOptions.LeftoverAge / 2),
+                    ("old", InboxOptions.LeftoverAge * 2),
+                ]
+        )
         {
             File.WriteAllText(_directory[name], "x");
             File.SetLastWriteTimeUtc(_directory[name], DateTime.UtcNow - age);
@@ -116,7 +123,10 @@ public sealed class FileWriterTests : IDisposable
     public async Task A_full_disk_fails_the_file_and_leaves_nothing_of_it()
     {
         const string Megabyte = "size=1m";
-        Prerequisite.Require(OperatingSystem.IsLinux() && Run("mount", "-t", "tmpfs", "-o", Megabyte, "ordo-full", _directory.Path), "permission to mount a file system");
+        Prerequisite.Require(
+            OperatingSystem.IsLinux() && Run("mount", "-t", "tmpfs", "-o", Megabyte, "ordo-full", _directory.Path),
+            "permission to mount a file system"
+        );
         try
         {
             using var writer = new FileWriter(Inbox.Open(new InboxOptions(_directory.Path)), () => _answered.Release());
@@ -140,7 +150,9 @@ public sealed class FileWriterTests : IDisposable
 
     private static bool Run(string program, params string[] arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo(program, arguments) { UseShellExecute = false, RedirectStandardError = true })!;
+        using var process = Process.Start(
+            new ProcessStartInfo(program, arguments) { UseShellExecute = false, RedirectStandardError = true }
+        )!;
         process.WaitForExit();
         return process.ExitCode == 0;
     }

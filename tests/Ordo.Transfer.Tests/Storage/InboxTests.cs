@@ -107,7 +107,10 @@ public sealed class InboxTests : IDisposable
         File.WriteAllText(_directory[".hidden"], "");
         foreach (var name in new[] { ".old.01.ordo-part", ".hidden" })
         {
-            File.SetLastWriteTimeUtc(_directory[name], DateTime.UtcNow - InboxOptions.LeftoverAge - TimeSpan.FromMinutes(1));
+            File.SetLastWriteTimeUtc(
+                _directory[name],
+                DateTime.UtcNow - InboxOptions.LeftoverAge - TimeSpan.FromMinutes(1)
+            );
         }
 
         Open();
@@ -161,7 +164,10 @@ public sealed class InboxTests : IDisposable
     {
         const long Beyond = 1L << 60;
         using var partial = Open().OpenPartial("a", "77");
-        Prerequisite.Require(Record.Exception(() => RandomAccess.Write(partial.Handle, "x"u8, Beyond)) is ArgumentOutOfRangeException, "a file system whose files are limited to less than an exabyte");
+        Prerequisite.Require(
+            Record.Exception(() => RandomAccess.Write(partial.Handle, "x"u8, Beyond)) is ArgumentOutOfRangeException,
+            "a file system whose files are limited to less than an exabyte"
+        );
         Assert.Throws<IOException>(() => partial.Write(Beyond, "x"u8));
         Assert.Throws<IOException>(() => partial.SetLength(Beyond));
     }
@@ -174,8 +180,16 @@ public sealed class InboxTests : IDisposable
         Prerequisite.Require(Directory.Exists(Other), "a second file system at /dev/shm");
         File.WriteAllText(_directory["a"], "abc");
         var to = Path.Combine(Other, $"ordo-transfer-{Guid.NewGuid():N}");
-        Assert.Contains("another file system", Assert.Throws<IOException>(() => FileMoves.TryMove(_directory["a"], to)).Message, StringComparison.Ordinal);
-        Assert.Contains("another file system", Assert.Throws<IOException>(() => FileMoves.Replace(_directory["a"], to)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "another file system",
+            Assert.Throws<IOException>(() => FileMoves.TryMove(_directory["a"], to)).Message,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "another file system",
+            Assert.Throws<IOException>(() => FileMoves.Replace(_directory["a"], to)).Message,
+            StringComparison.Ordinal
+        );
         Assert.False(File.Exists(to));
         Assert.Equal("abc", File.ReadAllText(_directory["a"]));
     }

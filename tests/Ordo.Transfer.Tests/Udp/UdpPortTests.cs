@@ -10,7 +10,8 @@ public sealed class UdpPortTests
 {
     private static readonly IPEndPoint AnyPort = new(IPAddress.Loopback, 0);
 
-    public static TheoryData<bool, bool> Pairs => OperatingSystem.IsLinux() ? [(true, true), (true, false), (false, true), (false, false)] : [(false, false)];
+    public static TheoryData<bool, bool> Pairs =>
+        OperatingSystem.IsLinux() ? [(true, true), (true, false), (false, true), (false, false)] : [(false, false)];
 
     [Theory]
     [MemberData(nameof(Pairs))]
@@ -25,7 +26,10 @@ public sealed class UdpPortTests
         }
 
         sender.Flush();
-        Assert.Equal(sizes.Index().Select(one => (one.Item, (byte)one.Index, sender.Local.ToPeer())), Receive(receiver, sizes.Length));
+        Assert.Equal(
+            sizes.Index().Select(one => (one.Item, (byte)one.Index, sender.Local.ToPeer())),
+            Receive(receiver, sizes.Length)
+        );
     }
 
     [Fact]
@@ -54,7 +58,8 @@ public sealed class UdpPortTests
         waiting.Join();
     }
 
-    private static UdpPort Open(bool isBatched, IPEndPoint local) => isBatched ? new LinuxUdpPort(UdpPort.Bind(local)) : new PortableUdpPort(UdpPort.Bind(local));
+    private static UdpPort Open(bool isBatched, IPEndPoint local) =>
+        isBatched ? new LinuxUdpPort(UdpPort.Bind(local)) : new PortableUdpPort(UdpPort.Bind(local));
 
     private static List<(int Size, byte First, Peer From)> Receive(UdpPort port, int count)
     {

@@ -76,14 +76,21 @@ public sealed class DecimalTextTests
     {
         var numbers = ArbMap.Default.ArbFor<BigInteger>();
         Prop.ForAll(numbers, numbers, numbers, (left, right, factor) =>
-        {
-            var (a, b) = (left * factor, right * factor);
-            var divisor = CommonDivisor.Of(a, b);
-            return divisor.Sign >= 0
-                && divisor == CommonDivisor.Of(b, a)
-                && (divisor.IsZero ? a.IsZero && b.IsZero : (a % divisor).IsZero && (b % divisor).IsZero && CommonDivisor.Of(a / divisor, b / divisor).IsOne)
-                && (factor.IsZero || (divisor % factor).IsZero);
-        }).CheckWithTestSeed();
+            {
+                var (a, b) = (left * factor, right * factor);
+                var divisor = CommonDivisor.Of(a, b);
+                return divisor.Sign >= 0
+                    && divisor == CommonDivisor.Of(b, a)
+                    && (
+                        divisor.IsZero
+                            ? a.IsZero && b.IsZero
+                            : (a % divisor).IsZero
+                                && (b % divisor).IsZero
+                                && CommonDivisor.Of(a / divisor, b / divisor).IsOne
+                    )
+                    && (factor.IsZero || (divisor % factor).IsZero);
+            })
+            .CheckWithTestSeed();
         Assert.Equal(6, CommonDivisor.Of(12, -18));
         Assert.Equal(0, CommonDivisor.Of(0, 0));
         Assert.Equal(5, CommonDivisor.Of(0, -5));

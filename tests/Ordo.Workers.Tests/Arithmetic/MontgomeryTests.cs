@@ -13,12 +13,21 @@ public sealed class MontgomeryTests
     [Fact]
     public void A_power_is_that_of_large_integers()
     {
-        Prop.ForAll(ArbMap.Default.ArbFor<ulong>(), ArbMap.Default.ArbFor<ulong>(), ArbMap.Default.ArbFor<ulong>(), (seed, residue, exponent) =>
-            new[] { (seed * 0x9E3779B97F4A7C15) | 1, (seed | 1) + 2, ulong.MaxValue - (2 * (seed % 1000)) }.Where(modulus => modulus > 1).All(modulus =>
-            {
-                var residues = new Montgomery(modulus);
-                return residues.Power(residues.FormOf(residue), exponent) == BigInteger.ModPow(residue, exponent, modulus) * Shift % modulus;
-            })).CheckWithTestSeed();
+        Prop.ForAll(
+                ArbMap.Default.ArbFor<ulong>(),
+                ArbMap.Default.ArbFor<ulong>(),
+                ArbMap.Default.ArbFor<ulong>(),
+                (seed, residue, exponent) =>
+                    new[] { (seed * 0x9E3779B97F4A7C15) | 1, (seed | 1) + 2, ulong.MaxValue - (2 * (seed % 1000)) }
+                        .Where(modulus => modulus > 1)
+                        .All(modulus =>
+                        {
+                            var residues = new Montgomery(modulus);
+                            return residues.Power(residues.FormOf(residue), exponent)
+                                == BigInteger.ModPow(residue, exponent, modulus) * Shift % modulus;
+                        })
+            )
+            .CheckWithTestSeed();
     }
 
     [Theory]
@@ -54,12 +63,15 @@ public sealed class MontgomeryTests
     public void A_square_root_is_the_largest_that_fits()
     {
         Prop.ForAll(ArbMap.Default.ArbFor<BigInteger>(), number =>
-        {
-            var root = BigInteger.Abs(number);
-            var square = root * root;
-            return SquareRoot.Floor(square) == root && SquareRoot.IsSquare(square) && SquareRoot.Floor(square + (2 * root)) == root
-                && (root.IsZero || (SquareRoot.Floor(square - 1) == root - 1 && !SquareRoot.IsSquare(square + 1)));
-        }).CheckWithTestSeed();
+            {
+                var root = BigInteger.Abs(number);
+                var square = root * root;
+                return SquareRoot.Floor(square) == root
+                    && SquareRoot.IsSquare(square)
+                    && SquareRoot.Floor(square + (2 * root)) == root
+                    && (root.IsZero || (SquareRoot.Floor(square - 1) == root - 1 && !SquareRoot.IsSquare(square + 1)));
+            })
+            .CheckWithTestSeed();
         Assert.False(SquareRoot.IsSquare(2));
     }
 }

@@ -8,24 +8,50 @@ namespace Ordo.Workers.Tests.Arithmetic;
 /// <summary>Primality of numbers up to 64 bit and of larger ones.</summary>
 public sealed class PrimalityTests
 {
-    /// <summary>The first twelve primes as bases are proven up to 3.18 · 10²³ (Sorenson and Webster 2015): another proven set beside the one in use.</summary>
+    /// <summary>
+    /// The first twelve primes as bases are proven up to 3.18 · 10²³ (Sorenson and Webster 2015): another proven set
+    /// beside the one in use.
+    /// </summary>
     private static readonly ulong[] OtherBases = [2, 3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37];
 
-    private static Arbitrary<ulong> Numbers { get; } = Gen.Choose(0, int.MaxValue).Two().Select(halves => ((ulong)halves.Item1 << 33) ^ (ulong)halves.Item2).ToArbitrary();
+    private static Arbitrary<ulong> Numbers { get; } =
+        Gen.Choose(0, int.MaxValue)
+            .Two()
+            .Select(halves => ((ulong)halves.Item1 << 33) ^ (ulong)halves.Item2)
+            .ToArbitrary();
 
-    public static TheoryData<string, bool> Known => new()
-    {
-        { "-9223372036854775808", false }, { "-7", false }, { "-1", false }, { "0", false }, { "1", false }, { "2", true }, { "3", true }, { "4", false },
-        { "3721", false }, { "3727", true }, { "2147483647", true }, { "4294967291", true }, { "4294967295", false }, { "4294967311", true },
-        { "4759123141", false }, { "2305843009213693951", true }, { "9223372036854775783", true }, { "9223372036854775807", false },
-        { "18446744073709551557", true }, { "18446744073709551615", false }, { "18446744073709551616", false }, { "18446744073709551629", true },
-        { "18446744030759878681", false }, // 4294967291²
-        { "340282366920938460843936948965011886881", false }, // the product of the two largest primes of 64 bit
-        { "170141183460469231731687303715884105727", true }, // 2¹²⁷ − 1
-        { "340282366920938463463374607431768211455", false }, // 2¹²⁸ − 1
-        { "162259276829213363391578010288127", true }, // 2¹⁰⁷ − 1
-        { "340282366920938463463374607431768211297", true }, // 2¹²⁸ − 159
-    };
+    public static TheoryData<string, bool> Known =>
+        new()
+        {
+            { "-9223372036854775808", false },
+            { "-7", false },
+            { "-1", false },
+            { "0", false },
+            { "1", false },
+            { "2", true },
+            { "3", true },
+            { "4", false },
+            { "3721", false },
+            { "3727", true },
+            { "2147483647", true },
+            { "4294967291", true },
+            { "4294967295", false },
+            { "4294967311", true },
+            { "4759123141", false },
+            { "2305843009213693951", true },
+            { "9223372036854775783", true },
+            { "9223372036854775807", false },
+            { "18446744073709551557", true },
+            { "18446744073709551615", false },
+            { "18446744073709551616", false },
+            { "18446744073709551629", true },
+            { "18446744030759878681", false }, // 4294967291²
+            { "340282366920938460843936948965011886881", false }, // the product of the two largest primes of 64 bit
+            { "170141183460469231731687303715884105727", true }, // 2¹²⁷ − 1
+            { "340282366920938463463374607431768211455", false }, // 2¹²⁸ − 1
+            { "162259276829213363391578010288127", true }, // 2¹⁰⁷ − 1
+            { "340282366920938463463374607431768211297", true }, // 2¹²⁸ − 159
+        };
 
     [Theory]
     [MemberData(nameof(Known))]
@@ -57,22 +83,32 @@ public sealed class PrimalityTests
     [Fact]
     public void Numbers_of_32_bit_are_prime_as_division_says()
     {
-        Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), half => Enumerable.Range(0, 2).All(odd =>
-        {
-            var number = ((uint)half * 2) + (uint)odd;
-            return Primality.IsPrime(number) == Sieve.ByDivision(number);
-        })).CheckWithTestSeed();
+        Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), half => Enumerable
+                    .Range(0, 2)
+                    .All(odd =>
+                    {
+                        var number = ((uint)half * 2) + (uint)odd;
+                        return Primality.IsPrime(number) == Sieve.ByDivision(number);
+                    }))
+            .CheckWithTestSeed();
     }
 
     [Fact]
     public void Numbers_of_64_bit_are_prime_as_two_other_tests_say()
     {
-        Prop.ForAll(Numbers, start => Enumerable.Range(0, 50).All(step =>
-        {
-            var number = (start | 1) + (2 * (ulong)step);
-            var isPrime = Primality.IsPrime(number);
-            return number < 41 || (isPrime == MillerRabin.PassesAll(number, OtherBases) && isPrime == BailliePsw.IsProbablePrime(number, Never));
-        })).CheckWithTestSeed();
+        Prop.ForAll(Numbers, start => Enumerable
+                    .Range(0, 50)
+                    .All(step =>
+                    {
+                        var number = (start | 1) + (2 * (ulong)step);
+                        var isPrime = Primality.IsPrime(number);
+                        return number < 41
+                            || (
+                                isPrime == MillerRabin.PassesAll(number, OtherBases)
+                                && isPrime == BailliePsw.IsProbablePrime(number, Never)
+                            );
+                    }))
+            .CheckWithTestSeed();
     }
 
     [Fact]
@@ -89,10 +125,11 @@ public sealed class PrimalityTests
     public void A_product_of_two_primes_is_not_prime()
     {
         Prop.ForAll(Numbers, Numbers, (left, right) =>
-        {
-            var (first, second) = (PrimeFrom(left), PrimeFrom(right));
-            return !Primality.IsPrime((BigInteger)first * second) && !Primality.IsPrime((BigInteger)first * first);
-        }).CheckWithTestSeed();
+            {
+                var (first, second) = (PrimeFrom(left), PrimeFrom(right));
+                return !Primality.IsPrime((BigInteger)first * second) && !Primality.IsPrime((BigInteger)first * first);
+            })
+            .CheckWithTestSeed();
     }
 
     [Fact]

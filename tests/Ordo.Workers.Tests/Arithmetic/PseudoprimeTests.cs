@@ -3,7 +3,10 @@ using Ordo.Workers.Machine.Arithmetic;
 
 namespace Ordo.Workers.Tests.Arithmetic;
 
-/// <summary>Composite numbers that one test or another takes for primes. That they do shows that the parts test what their names say.</summary>
+/// <summary>
+/// Composite numbers that one test or another takes for primes. That they do shows that the parts test what their names
+/// say.
+/// </summary>
 public sealed class PseudoprimeTests
 {
     private const int Limit = 200_000;
@@ -29,7 +32,28 @@ public sealed class PseudoprimeTests
     [Fact]
     public void The_strong_pseudoprimes_to_base_two_are_those_of_the_tables()
     {
-        int[] table = [2047, 3277, 4033, 4681, 8321, 15841, 29341, 42799, 49141, 52633, 65281, 74665, 80581, 85489, 88357, 90751, 104653, 130561, 196093];
+        int[] table =
+        [
+            2047,
+            3277,
+            4033,
+            4681,
+            8321,
+            15841,
+            29341,
+            42799,
+            49141,
+            52633,
+            65281,
+            74665,
+            80581,
+            85489,
+            88357,
+            90751,
+            104653,
+            130561,
+            196093,
+        ];
         Assert.Equal(table, Composites().Where(number => MillerRabin.PassesAll((ulong)number, [2])));
         Assert.Equal(table, Composites().Where(number => BailliePsw.PassesBaseTwo(number, Never) == true));
         Assert.All(table, number => Assert.False(Primality.IsPrime(number)));
@@ -38,7 +62,34 @@ public sealed class PseudoprimeTests
     [Fact]
     public void The_strong_lucas_pseudoprimes_are_those_of_the_tables()
     {
-        int[] table = [5459, 5777, 10877, 16109, 18971, 22499, 24569, 25199, 40309, 58519, 75077, 97439, 100127, 113573, 115639, 130139, 155819, 158399, 161027, 162133, 176399, 176471, 189419, 192509, 197801];
+        int[] table =
+        [
+            5459,
+            5777,
+            10877,
+            16109,
+            18971,
+            22499,
+            24569,
+            25199,
+            40309,
+            58519,
+            75077,
+            97439,
+            100127,
+            113573,
+            115639,
+            130139,
+            155819,
+            158399,
+            161027,
+            162133,
+            176399,
+            176471,
+            189419,
+            192509,
+            197801,
+        ];
         Assert.Equal(table, Composites().Where(number => StrongLucas.Passes(number, Never) == true));
         Assert.All(table, number => Assert.False(Primality.IsPrime(number)));
     }
@@ -62,9 +113,12 @@ public sealed class PseudoprimeTests
     [Fact]
     public void A_strong_pseudoprime_of_more_than_64_bit_is_not_prime()
     {
-        // ψ₁₂ (Sorenson and Webster 2015), and a product that Arnault (1995) built to pass for every prime base below 307.
+        // ψ₁₂ (Sorenson and Webster 2015), and a product that Arnault (1995) built to pass for every prime base below
+        // 307.
         Assert.False(Primality.IsPrime(BigInteger.Parse("318665857834031151167461")));
-        var arnault = BigInteger.Parse("29674495668685510550154174642905332730771991799853043350995075531276838753171770199594238596428121188033664754218345562493168782883");
+        var arnault = BigInteger.Parse(
+            "29674495668685510550154174642905332730771991799853043350995075531276838753171770199594238596428121188033664754218345562493168782883"
+        );
         Assert.False(Primality.IsPrime(arnault * ((313 * (arnault - 1)) + 1) * ((353 * (arnault - 1)) + 1)));
     }
 

@@ -1,6 +1,9 @@
 namespace Ordo.Workers.Tests.Arithmetic;
 
-/// <summary>The primes up to a limit as Eratosthenes finds them: a second opinion that shares nothing with the tests of the product.</summary>
+/// <summary>
+/// The primes up to a limit as Eratosthenes finds them: a second opinion that shares nothing with the tests of the
+/// product.
+/// </summary>
 internal static class Sieve
 {
     /// <summary>For each number up to the limit whether it is prime.</summary>

@@ -6,7 +6,11 @@ namespace Ordo.Workers.Tests.EndToEnd;
 [Tier(TestTier.Integration)]
 public sealed partial class GuideTests : IAsyncLifetime
 {
-    private readonly Dictionary<string, string> _ports = new(StringComparer.Ordinal) { ["7700"] = $"{FreePorts.Tcp()}", ["7720"] = $"{FreePorts.Tcp()}" };
+    private readonly Dictionary<string, string> _ports = new(StringComparer.Ordinal)
+    {
+        ["7700"] = $"{FreePorts.Tcp()}",
+        ["7720"] = $"{FreePorts.Tcp()}",
+    };
     private readonly List<RunningProgram> _servers = [];
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
@@ -40,7 +44,10 @@ public sealed partial class GuideTests : IAsyncLifetime
 
     private async Task RunAsync(string line)
     {
-        await using var program = RunningProgram.Shell(Path.GetTempPath(), WithPorts(line).Replace("--seconds 3", "--seconds 0.2", StringComparison.Ordinal));
+        await using var program = RunningProgram.Shell(
+            Path.GetTempPath(),
+            WithPorts(line).Replace("--seconds 3", "--seconds 0.2", StringComparison.Ordinal)
+        );
         Assert.True(await program.ExitAsync() == 0, $"{line}: {string.Join('\n', program.Errors)}");
         Assert.NotEmpty(program.Output);
         Assert.Empty(program.Errors);

@@ -4,8 +4,10 @@ namespace Ordo.Workers.Tests.EndToEnd;
 internal static class WorkProgram
 {
     /// <summary>Starts <c>ordo work …</c>.</summary>
-    public static RunningProgram Start(params IReadOnlyList<string> arguments) => RunningProgram.Ordo(Path.GetTempPath(), ["work", .. arguments]);
+    public static RunningProgram Start(params IReadOnlyList<string> arguments) =>
+        RunningProgram.Ordo(Path.GetTempPath(), ["work", .. arguments]);
 
     /// <summary>Runs <c>ordo work …</c> to its end.</summary>
-    public static Task<Finished> RunAsync(params IReadOnlyList<string> arguments) => RunningProgram.RunOrdoAsync(Path.GetTempPath(), ["work", .. arguments]);
+    public static Task<Finished> RunAsync(params IReadOnlyList<string> arguments) =>
+        RunningProgram.RunOrdoAsync(Path.GetTempPath(), ["work", .. arguments]);
 }

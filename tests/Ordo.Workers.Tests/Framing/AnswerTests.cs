@@ -35,7 +35,12 @@ public sealed class AnswerTests
 
         Assert.Equal(Instant.Forever, framing.Deadline);
         framing.End();
-        Assert.True(framing.TryTake(out var first) && framing.TryTake(out var second) && framing.TryTake(out var third) && !framing.TryTake(out _)
-            && (first.Number, second.Number, third.Number) == (15492845, 4294967291, null));
+        Assert.True(
+            framing.TryTake(out var first)
+                && framing.TryTake(out var second)
+                && framing.TryTake(out var third)
+                && !framing.TryTake(out _)
+                && (first.Number, second.Number, third.Number) == (15492845, 4294967291, null)
+        );
     }
 }

@@ -15,11 +15,34 @@ public sealed partial class TextFramingTests
 
     private readonly TextFraming _framing = new();
 
-    /// <summary>Text as clients and madmen send it: digits, signs, white space, long runs, and any byte at all.</summary>
-    private static Arbitrary<string> Texts { get; } = Gen.OneOf(
-            Gen.Elements("7", "0", "12", "-", "+", " ", "\n", "\r\n", "\t", "x", "\0", "é", "9223372036854775807", "99999999999999999999", new string('0', 63), new string('1', 5000)),
-            Gen.Choose(0, 255).Select(code => $"{(char)code}"))
-        .ArrayOf().Select(string.Concat).ToArbitrary();
+    /// <summary>
+    /// Text as clients and madmen send it: digits, signs, white space, long runs, and any byte at all.
+    /// </summary>
+    private static Arbitrary<string> Texts { get; } =
+        Gen.OneOf(
+                Gen.Elements(
+                    "7",
+                    "0",
+                    "12",
+                    "-",
+                    "+",
+                    " ",
+                    "\n",
+                    "\r\n",
+                    "\t",
+                    "x",
+                    "\0",
+                    "é",
+                    "9223372036854775807",
+                    "99999999999999999999",
+                    new string('0', 63),
+                    new string('1', 5000)
+                ),
+                Gen.Choose(0, 255).Select(code => $"{(char)code}")
+            )
+            .ArrayOf()
+            .Select(string.Concat)
+            .ToArbitrary();
 
     [Fact]
     public void A_number_without_an_end_is_complete_when_nothing_more_has_come_for_a_while()
@@ -90,42 +113,58 @@ public sealed partial class TextFramingTests
     public void However_the_bytes_are_cut_the_same_requests_come_out()
     {
         Prop.ForAll(Texts, Gen.Choose(1, 40).ToArbitrary(), (text, length) =>
-        {
-            var framing = new TextFraming();
-            foreach (var piece in Encoding.Latin1.GetBytes(text).Chunk(length))
             {
-                framing.Receive(piece, Start);
-                framing.Tick(Start);
-            }
+                var framing = new TextFraming();
+                foreach (var piece in Encoding.Latin1.GetBytes(text).Chunk(length))
+                {
+                    framing.Receive(piece, Start);
+                    framing.Tick(Start);
+                }
 
-            framing.End();
-            return Take(framing).SequenceEqual(text.Split(" \t\n\v\f\r".ToCharArray(), StringSplitOptions.RemoveEmptyEntries).Select(NumberOf));
-        }).CheckWithTestSeed();
+                framing.End();
+                return Take(framing)
+                    .SequenceEqual(
+                        text.Split(" \t\n\v\f\r".ToCharArray(), StringSplitOptions.RemoveEmptyEntries).Select(NumberOf)
+                    );
+            })
+            .CheckWithTestSeed();
     }
 
     [Fact]
     public void Each_pause_ends_what_came_before_it()
     {
         Prop.ForAll(Texts, Gen.Choose(1, 40).ToArbitrary(), (text, length) =>
-        {
-            var framing = new TextFraming();
-            var now = Start;
-            var expected = new List<long?>();
-            foreach (var piece in Encoding.Latin1.GetBytes(text).Chunk(length))
             {
-                framing.Receive(piece, now);
-                now += TextFraming.Quiet;
-                framing.Tick(now);
-                expected.AddRange(Encoding.Latin1.GetString(piece).Split(" \t\n\v\f\r".ToCharArray(), StringSplitOptions.RemoveEmptyEntries).Select(NumberOf));
-            }
+                var framing = new TextFraming();
+                var now = Start;
+                var expected = new List<long?>();
+                foreach (var piece in Encoding.Latin1.GetBytes(text).Chunk(length))
+                {
+                    framing.Receive(piece, now);
+                    now += TextFraming.Quiet;
+                    framing.Tick(now);
+                    expected.AddRange(
+                        Encoding
+                            .Latin1.GetString(piece)
+                            .Split(" \t\n\v\f\r".ToCharArray(), StringSplitOptions.RemoveEmptyEntries)
+                            .Select(NumberOf)
+                    );
+                }
 
-            return framing.Deadline == Instant.Forever && Take(framing).SequenceEqual(expected);
-        }).CheckWithTestSeed();
+                return framing.Deadline == Instant.Forever && Take(framing).SequenceEqual(expected);
+            })
+            .CheckWithTestSeed();
     }
 
     /// <summary>The rule once more, in the words of the framework.</summary>
     private static long? NumberOf(string word) =>
-        word.Length <= TextFraming.MaxLength && Whole().IsMatch(word) && BigInteger.Parse(word) is var number && number >= long.MinValue && number <= long.MaxValue ? (long)number : null;
+        word.Length <= TextFraming.MaxLength
+        && Whole().IsMatch(word)
+        && BigInteger.Parse(word) is var number
+        && number >= long.MinValue
+        && number <= long.MaxValue
+            ? (long)number
+            : null;
 
     [GeneratedRegex(@"^[+-]?[0-9]+\z", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Whole();

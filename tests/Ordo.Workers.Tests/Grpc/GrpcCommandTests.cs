@@ -39,7 +39,10 @@ public sealed class GrpcCommandTests
         Assert.Equal(0, await client.InterruptAsync());
 
         // Whether the next prompt stood there already is the race of whoever presses the keys.
-        Assert.Equal([">2 is prime", "10 is not prime", "5555 is not prime", "14567 is not prime"], client.Output.Take(4));
+        Assert.Equal(
+            [">2 is prime", "10 is not prime", "5555 is not prime", "14567 is not prime"],
+            client.Output.Take(4)
+        );
         Assert.Equal("Shutting down", client.Output[^1]);
         Assert.Empty(client.Errors);
     }
@@ -49,7 +52,10 @@ public sealed class GrpcCommandTests
     {
         var (server, address) = await StartAsync();
         await using var _ = server;
-        Assert.Equal((1, $"ordo: {address} is taken: stop what listens there, or choose another port."), await FailAsync("grpc", $"{address.Port}"));
+        Assert.Equal(
+            (1, $"ordo: {address} is taken: stop what listens there, or choose another port."),
+            await FailAsync("grpc", $"{address.Port}")
+        );
     }
 
     [Fact]
@@ -68,7 +74,8 @@ public sealed class GrpcCommandTests
     [InlineData("grpc", "7720", "--host", "nowhere")]
     [InlineData("grpc-client")]
     [InlineData("grpc-client", "7720")]
-    public async Task A_wrong_call_is_one_line_and_exit_code_2(params string[] arguments) => Assert.Equal(2, (await FailAsync(arguments)).Code);
+    public async Task A_wrong_call_is_one_line_and_exit_code_2(params string[] arguments) =>
+        Assert.Equal(2, (await FailAsync(arguments)).Code);
 
     private static async Task<(int Code, string Line)> FailAsync(params string[] arguments)
     {

@@ -36,7 +36,17 @@ public sealed class GrpcSessionTests
             >Shutting down
 
             """,
-            await TypeAsync(server.Address, "reverse hello wörld", "split a b  c", "isprime 2 10 5555 14567", "", "reverse 'b \\\"", "exit", "isprime 3"));
+            await TypeAsync(
+                server.Address,
+                "reverse hello wörld",
+                "split a b  c",
+                "isprime 2 10 5555 14567",
+                "",
+                "reverse 'b \\\"",
+                "exit",
+                "isprime 3"
+            )
+        );
     }
 
     [Fact]
@@ -50,9 +60,21 @@ public sealed class GrpcSessionTests
             "'2147483648' is no whole number from -2147483648 to 2147483647",
             "There is: reverse <text>, split <text>, isprime <number> …, exit",
         ];
-        Assert.Equivalent((false, ">>>>7 is prime\n>Shutting down\n", told), await RunAsync(server.Address, [.. wrong, "isprime 7"]), strict: true);
-        Assert.Equivalent((true, ">>>>7 is prime\n>Shutting down\n", told), await RunAsync(server.Address, [.. wrong, "isprime 7", "exit"]), strict: true);
-        Assert.Equivalent((true, ">7 is prime\n>Shutting down\n", Array.Empty<string>()), await RunAsync(server.Address, ["isprime 7"]), strict: true);
+        Assert.Equivalent(
+            (false, ">>>>7 is prime\n>Shutting down\n", told),
+            await RunAsync(server.Address, [.. wrong, "isprime 7"]),
+            strict: true
+        );
+        Assert.Equivalent(
+            (true, ">>>>7 is prime\n>Shutting down\n", told),
+            await RunAsync(server.Address, [.. wrong, "isprime 7", "exit"]),
+            strict: true
+        );
+        Assert.Equivalent(
+            (true, ">7 is prime\n>Shutting down\n", Array.Empty<string>()),
+            await RunAsync(server.Address, ["isprime 7"]),
+            strict: true
+        );
     }
 
     [Fact]
@@ -61,7 +83,14 @@ public sealed class GrpcSessionTests
         await using var server = await RunningGrpcServer.StartAsync();
         var numbers = Enumerable.Range(1, 30_000).ToArray();
         var lines = (await TypeAsync(server.Address, $"isprime {string.Join(' ', numbers)}")).Split('\n');
-        Assert.Equal(numbers, lines.Take(numbers.Length).Select(line => int.Parse(line.TrimStart('>').Split(' ')[0], System.Globalization.CultureInfo.InvariantCulture)));
+        Assert.Equal(
+            numbers,
+            lines
+                .Take(numbers.Length)
+                .Select(line =>
+                    int.Parse(line.TrimStart('>').Split(' ')[0], System.Globalization.CultureInfo.InvariantCulture)
+                )
+        );
     }
 
     [Fact]
@@ -135,7 +164,10 @@ public sealed class GrpcSessionTests
         return output;
     }
 
-    private static async Task<(bool IsAnswered, string Output, string[] Told)> RunAsync(HostAndPort server, string[] lines)
+    private static async Task<(bool IsAnswered, string Output, string[] Told)> RunAsync(
+        HostAndPort server,
+        string[] lines
+    )
     {
         using var output = new StringWriter();
         var told = new List<string>();
@@ -147,7 +179,10 @@ public sealed class GrpcSessionTests
     private sealed class OneAnswer : Isprime.IsprimeBase
     {
         public override async Task isprime(
-            IAsyncStreamReader<isprime_input> requestStream, IServerStreamWriter<isprime_output> responseStream, ServerCallContext context)
+            IAsyncStreamReader<isprime_input> requestStream,
+            IServerStreamWriter<isprime_output> responseStream,
+            ServerCallContext context
+        )
         {
             Assert.True(await requestStream.MoveNext(Token));
             await responseStream.WriteAsync(new isprime_output { Text = $"{requestStream.Current.Num} is all" }, Token);

@@ -5,7 +5,10 @@ using Ordo.Workers.Tests.EndToEnd;
 
 namespace Ordo.Workers.Tests.Grpc;
 
-/// <summary>Our server and our client with programs of python3-grpcio that others could have written against the spec (grpc_peer.py).</summary>
+/// <summary>
+/// Our server and our client with programs of python3-grpcio that others could have written against the spec
+/// (grpc_peer.py).
+/// </summary>
 [Tier(TestTier.Integration)]
 public sealed class PythonPeerTests
 {
@@ -23,8 +26,18 @@ public sealed class PythonPeerTests
         Assert.Equal("[4,1,2]", Compact(seen, "counts"));
         Assert.Equal("INVALID_ARGUMENT", seen.GetProperty("no_delimiter").GetString());
         Assert.Equal(
-            ["2 is prime", "10 is not prime", "5555 is not prime", "14567 is not prime", "1 is not prime", "0 is not prime", "-7 is not prime", "2147483647 is prime"],
-            Texts(seen, "primes"));
+            [
+                "2 is prime",
+                "10 is not prime",
+                "5555 is not prime",
+                "14567 is not prime",
+                "1 is not prime",
+                "0 is not prime",
+                "-7 is not prime",
+                "2147483647 is prime",
+            ],
+            Texts(seen, "primes")
+        );
         Assert.Equal(["2 is prime", "9 is not prime", "11 is prime"], Texts(seen, "in_turn"));
         Assert.Equal(["0 is not prime", "CANCELLED"], Texts(seen, "cancelled"));
         Assert.Equal("cba", seen.GetProperty("again").GetString());
@@ -39,7 +52,10 @@ public sealed class PythonPeerTests
         Assert.Equal(["a", "b", "", "c"], Texts(seen, "parts"));
         Assert.Equal(4, seen.GetProperty("count").GetInt32());
         Assert.Equal("INVALID_ARGUMENT", seen.GetProperty("no_delimiter").GetString());
-        Assert.Equal("[[2,true],[10,false],[5555,false],[14567,false],[1,false],[0,false],[-7,false],[2147483647,true]]", Compact(seen, "primes"));
+        Assert.Equal(
+            "[[2,true],[10,false],[5555,false],[14567,false],[1,false],[0,false],[-7,false],[2147483647,true]]",
+            Compact(seen, "primes")
+        );
         Assert.Equal("[[2,true],[9,false],[11,true]]", Compact(seen, "in_turn"));
     }
 
@@ -80,12 +96,29 @@ public sealed class PythonPeerTests
         input.End();
         await running.WaitAsync(Until.Limit, Token);
         var lines = $"{output}".Split('\n');
-        Assert.Equal([">message: \"dlröw olleh\"", "", ">number: 4", "parts: \"a\"", "parts: \"b\"", "parts: \"\"", "parts: \"c\"", "", ">2 is prime", "10 is not prime", "5555 is not prime", "14567 is not prime"], lines[..12]);
+        Assert.Equal(
+            [
+                ">message: \"dlröw olleh\"",
+                "",
+                ">number: 4",
+                "parts: \"a\"",
+                "parts: \"b\"",
+                "parts: \"\"",
+                "parts: \"c\"",
+                "",
+                ">2 is prime",
+                "10 is not prime",
+                "5555 is not prime",
+                "14567 is not prime",
+            ],
+            lines[..12]
+        );
         Assert.Equal([">>3 is prime", "4 is not prime", ">Shutting down", ""], lines[12..]);
         Assert.StartsWith($"{address}: ", Assert.Single(told), StringComparison.Ordinal);
     }
 
-    private static RunningProgram Start(string role, HostAndPort address) => Python.Start("Grpc/grpc_peer.py", Needs, role, $"{address}");
+    private static RunningProgram Start(string role, HostAndPort address) =>
+        Python.Start("Grpc/grpc_peer.py", Needs, role, $"{address}");
 
     private static async Task<JsonElement> RunAsync(string role, HostAndPort address)
     {
@@ -106,7 +139,8 @@ public sealed class PythonPeerTests
         await input.AllReadAsync();
     }
 
-    private static IEnumerable<string?> Texts(JsonElement seen, string name) => seen.GetProperty(name).EnumerateArray().Select(text => text.GetString());
+    private static IEnumerable<string?> Texts(JsonElement seen, string name) =>
+        seen.GetProperty(name).EnumerateArray().Select(text => text.GetString());
 
     private static string Compact(JsonElement seen, string name) => JsonSerializer.Serialize(seen.GetProperty(name));
 }

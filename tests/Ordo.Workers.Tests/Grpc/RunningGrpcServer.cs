@@ -27,17 +27,18 @@ internal sealed class RunningGrpcServer : IAsyncDisposable
     public GrpcChannel Channel { get; }
 
     /// <summary>Starts one on a free port.</summary>
-    public static Task<RunningGrpcServer> StartAsync() => TestSetup.RetryAsync(async () =>
-    {
-        try
+    public static Task<RunningGrpcServer> StartAsync() =>
+        TestSetup.RetryAsync(async () =>
         {
-            return await StartAsync(FreeAddress.Take());
-        }
-        catch (PortException failure)
-        {
-            throw new TestSetupException(failure.Message, failure);
-        }
-    });
+            try
+            {
+                return await StartAsync(FreeAddress.Take());
+            }
+            catch (PortException failure)
+            {
+                throw new TestSetupException(failure.Message, failure);
+            }
+        });
 
     /// <summary>Starts one on this port.</summary>
     public static async Task<RunningGrpcServer> StartAsync(HostAndPort address)

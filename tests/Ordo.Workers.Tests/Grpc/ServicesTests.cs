@@ -25,7 +25,8 @@ public sealed class ServicesTests : IAsyncLifetime
     [InlineData("hello wörld", "dlröw olleh")]
     [InlineData("a𝄞b", "b𝄞a")]
     [InlineData("", "")]
-    public async Task A_text_goes_back_by_code_points(string text, string expected) => Assert.Equal(expected, await ReverseAsync(text));
+    public async Task A_text_goes_back_by_code_points(string text, string expected) =>
+        Assert.Equal(expected, await ReverseAsync(text));
 
     [Fact]
     public void The_second_facade_answers_in_both_known_forms()
@@ -71,7 +72,9 @@ public sealed class ServicesTests : IAsyncLifetime
     public async Task A_million_parts_are_given_and_more_are_refused()
     {
         Assert.Equal(WorkLimits.MaxParts, (await SplitAsync(new string(' ', WorkLimits.MaxParts - 1), " ")).N);
-        var refused = await Assert.ThrowsAsync<RpcException>(() => SplitAsync(new string(' ', WorkLimits.MaxParts), " "));
+        var refused = await Assert.ThrowsAsync<RpcException>(() =>
+            SplitAsync(new string(' ', WorkLimits.MaxParts), " ")
+        );
         Assert.Equal(StatusCode.ResourceExhausted, refused.StatusCode);
     }
 
@@ -82,7 +85,10 @@ public sealed class ServicesTests : IAsyncLifetime
         foreach (var number in new[] { 2, 10, 5555, 14567, 1, 0, -7, 2147483647, int.MinValue, 2147483629, 2147483646 })
         {
             await call.RequestStream.WriteAsync(new isprime_input { Num = number }, Token);
-            Assert.Equal(number is 2 or 2147483647 or 2147483629 ? $"{number} is prime" : $"{number} is not prime", await NextAsync(call));
+            Assert.Equal(
+                number is 2 or 2147483647 or 2147483629 ? $"{number} is prime" : $"{number} is not prime",
+                await NextAsync(call)
+            );
         }
 
         await call.RequestStream.CompleteAsync();
@@ -190,8 +196,16 @@ public sealed class ServicesTests : IAsyncLifetime
     }
 
     private async Task<string> ReverseAsync(string text) =>
-        (await new Reverse.ReverseClient(Channel).reverseAsync(new reverse_input { Text = text }, cancellationToken: Token)).Message;
+        (
+            await new Reverse.ReverseClient(Channel).reverseAsync(
+                new reverse_input { Text = text },
+                cancellationToken: Token
+            )
+        ).Message;
 
     private async Task<split_output> SplitAsync(string text, string delimiter) =>
-        await new Split.SplitClient(Channel).splitAsync(new split_input { Text = text, Delim = delimiter }, cancellationToken: Token);
+        await new Split.SplitClient(Channel).splitAsync(
+            new split_input { Text = text, Delim = delimiter },
+            cancellationToken: Token
+        );
 }

@@ -26,7 +26,9 @@ internal sealed class TypedLines : TextReader
     /// <summary>No line follows.</summary>
     public void End() => _lines.CompleteAdding();
 
-    /// <summary>Completes when the reader asks for the line behind all that were typed: it has answered those.</summary>
+    /// <summary>
+    /// Completes when the reader asks for the line behind all that were typed: it has answered those.
+    /// </summary>
     public Task AllReadAsync()
     {
         lock (_gate)

@@ -10,8 +10,18 @@ public sealed class PrimeClientTests
 {
     private static readonly string[] Published =
     [
-        "15492781 is prime", "15492787 is prime", "15492803 is prime", "15492811 is prime", "15492810 is not prime", "15492833 is prime",
-        "15492859 is prime", "15502547 is prime", "15520301 is prime", "15527509 is prime", "15522343 is not prime", "1550784 is not prime",
+        "15492781 is prime",
+        "15492787 is prime",
+        "15492803 is prime",
+        "15492811 is prime",
+        "15492810 is not prime",
+        "15492833 is prime",
+        "15492859 is prime",
+        "15502547 is prime",
+        "15520301 is prime",
+        "15527509 is prime",
+        "15522343 is not prime",
+        "1550784 is not prime",
     ];
 
     [Theory]
@@ -35,7 +45,10 @@ public sealed class PrimeClientTests
     {
         var (isComplete, lines, port) = await AskAsync(style);
         Assert.False(isComplete);
-        Assert.Equal([$"Connected to ('127.0.0.1', {port})", .. Published.Take(answers), "Server is unavaliable"], lines);
+        Assert.Equal(
+            [$"Connected to ('127.0.0.1', {port})", .. Published.Take(answers), "Server is unavaliable"],
+            lines
+        );
     }
 
     [Fact]
@@ -44,7 +57,10 @@ public sealed class PrimeClientTests
     {
         var (isComplete, lines, _) = await AskAsync("nonsense");
         Assert.True(isComplete);
-        Assert.Equal([.. PrimeClient.PublishedNumbers.Select(number => $"{number} it is a number"), "Completed"], lines.Skip(1));
+        Assert.Equal(
+            [.. PrimeClient.PublishedNumbers.Select(number => $"{number} it is a number"), "Completed"],
+            lines.Skip(1)
+        );
     }
 
     [Fact]
@@ -62,8 +78,17 @@ public sealed class PrimeClientTests
     {
         await using var server = new RunningServer();
         using var output = new StringWriter(CultureInfo.InvariantCulture);
-        Assert.True(await PrimeClient.RunAsync(new HostAndPort("localhost", server.Address.Port), [2, -7, long.MaxValue], output));
-        Assert.Equal($"Connected to ('localhost', {server.Address.Port})\n2 is prime\n-7 is not prime\n{long.MaxValue} is not prime\nCompleted\n", output.ToString());
+        Assert.True(
+            await PrimeClient.RunAsync(
+                new HostAndPort("localhost", server.Address.Port),
+                [2, -7, long.MaxValue],
+                output
+            )
+        );
+        Assert.Equal(
+            $"Connected to ('localhost', {server.Address.Port})\n2 is prime\n-7 is not prime\n{long.MaxValue} is not prime\nCompleted\n",
+            output.ToString()
+        );
     }
 
     private static async Task<(bool IsComplete, string[] Lines, int Port)> AskAsync(string style)
@@ -71,7 +96,11 @@ public sealed class PrimeClientTests
         await using var server = Python.Start("Tcp/tcp_peer.py", [], "serve", style);
         var port = int.Parse(await server.LineAsync(_ => true), CultureInfo.InvariantCulture);
         await using var output = new StringWriter(CultureInfo.InvariantCulture);
-        var isComplete = await PrimeClient.RunAsync(new HostAndPort("127.0.0.1", port), PrimeClient.PublishedNumbers, output);
+        var isComplete = await PrimeClient.RunAsync(
+            new HostAndPort("127.0.0.1", port),
+            PrimeClient.PublishedNumbers,
+            output
+        );
         return (isComplete, output.ToString().TrimEnd().Split('\n'), port);
     }
 }

@@ -15,7 +15,9 @@ public sealed class PrimeServerTests
         await using var server = new RunningServer();
         using var client = server.Connect();
         client.Say("2 3 1 0 -7 9223372036854775783 9223372036854775807\nx 99999999999999999999 11");
-        client.Hear("is primeis primeis not primeis not primeis not primeis primeis not primeinvalid inputinvalid inputis prime");
+        client.Hear(
+            "is primeis primeis not primeis not primeis not primeis primeis not primeinvalid inputinvalid inputis prime"
+        );
         client.Say("7");
         client.Hear("is prime");
     }
@@ -133,20 +135,41 @@ public sealed class PrimeServerTests
     {
         var seed = (ulong)TestSeed.Get();
         await using var server = new RunningServer(workers: 8);
-        await Task.WhenAll(Enumerable.Range(0, 8).Select(number => Task.Factory.StartNew(() =>
-        {
-            var random = new SeededRandom(seed + (ulong)number);
-            using var client = server.Connect();
-            for (var times = 0; times < 20; times++)
-            {
-                var numbers = Enumerable.Range(0, 500).Select(_ => (long)(random.NextBits() >> random.Below(64))).ToList();
-                client.Say(string.Join('\n', numbers) + "\n");
-                client.Hear(string.Concat(numbers.Select(asked => Primality.IsPrime(asked) ? "is prime" : "is not prime")));
-            }
-        }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 8)
+                .Select(number =>
+                    Task.Factory.StartNew(
+                        () =>
+                        {
+                            var random = new SeededRandom(seed + (ulong)number);
+                            using var client = server.Connect();
+                            for (var times = 0; times < 20; times++)
+                            {
+                                var numbers = Enumerable
+                                    .Range(0, 500)
+                                    .Select(_ => (long)(random.NextBits() >> random.Below(64)))
+                                    .ToList();
+                                client.Say(string.Join('\n', numbers) + "\n");
+                                client.Hear(
+                                    string.Concat(
+                                        numbers.Select(asked => Primality.IsPrime(asked) ? "is prime" : "is not prime")
+                                    )
+                                );
+                            }
+                        },
+                        CancellationToken.None,
+                        TaskCreationOptions.LongRunning,
+                        TaskScheduler.Default
+                    )
+                )
+        );
     }
 
-    /// <summary>Reads the answers that were on their way; what it had asked beyond them makes the system of the server reset the connection instead of ending it.</summary>
+    /// <summary>
+    /// Reads the answers that were on their way; what it had asked beyond them makes the system of the server reset the
+    /// connection instead of ending it.
+    /// </summary>
     private static void HearTheRestAndTheEnd(Socket client)
     {
         client.Blocking = true;
@@ -164,7 +187,9 @@ public sealed class PrimeServerTests
         }
     }
 
-    /// <summary>Asks and reads nothing, until the answers have filled all buffers and the server takes no more.</summary>
+    /// <summary>
+    /// Asks and reads nothing, until the answers have filled all buffers and the server takes no more.
+    /// </summary>
     private static void FillUntilItHoldsBack(Socket client)
     {
         client.Blocking = false;

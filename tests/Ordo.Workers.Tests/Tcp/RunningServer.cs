@@ -10,7 +10,10 @@ namespace Ordo.Workers.Tests.Tcp;
 /// <summary>A server in this process, on a thread of its own.</summary>
 internal sealed class RunningServer : IAsyncDisposable
 {
-    /// <summary>The bar is a second; a machine with much else to do may take longer, but less than a server that waits for its client.</summary>
+    /// <summary>
+    /// The bar is a second; a machine with much else to do may take longer, but less than a server that waits for its
+    /// client.
+    /// </summary>
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(20);
 
     private readonly CancellationTokenSource _stop = new();
@@ -19,9 +22,21 @@ internal sealed class RunningServer : IAsyncDisposable
 
     public RunningServer(int workers = 2, AnswerStyle? style = null)
     {
-        _server = PrimeServer.Listen(new PrimeServerOptions(new IPEndPoint(IPAddress.Loopback, 0)) { Workers = workers, Style = style ?? new AnswerStyle() }, Lines.Enqueue);
+        _server = PrimeServer.Listen(
+            new PrimeServerOptions(new IPEndPoint(IPAddress.Loopback, 0))
+            {
+                Workers = workers,
+                Style = style ?? new AnswerStyle(),
+            },
+            Lines.Enqueue
+        );
         Address = _server.Address;
-        _running = Task.Factory.StartNew(() => _server.Run(_stop.Token), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        _running = Task.Factory.StartNew(
+            () => _server.Run(_stop.Token),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
     }
 
     /// <summary>Where it listens.</summary>
@@ -33,7 +48,11 @@ internal sealed class RunningServer : IAsyncDisposable
     /// <summary>A client that is connected.</summary>
     public Socket Connect()
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveTimeout = (int)Until.Limit.TotalMilliseconds };
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp)
+        {
+            NoDelay = true,
+            ReceiveTimeout = (int)Until.Limit.TotalMilliseconds,
+        };
         socket.Connect(Address);
         return socket;
     }
@@ -64,7 +83,7 @@ internal static class Clients
     public static void Hear(this Socket client, string expected)
     {
         var came = new byte[expected.Length];
-        for (var length = 0; length < came.Length;)
+        for (var length = 0; length < came.Length; )
         {
             var more = client.Receive(came.AsSpan(length));
             Assert.True(more > 0, $"The server closed after '{Encoding.Latin1.GetString(came, 0, length)}'.");

@@ -4,7 +4,9 @@ using Ordo.Workers.Tests.EndToEnd;
 
 namespace Ordo.Workers.Tests.Tcp;
 
-/// <summary>The verbs as processes: what they print, how they end, and what a call that makes no sense is told.</summary>
+/// <summary>
+/// The verbs as processes: what they print, how they end, and what a call that makes no sense is told.
+/// </summary>
 [Tier(TestTier.Integration)]
 public sealed class TcpCommandTests
 {
@@ -32,8 +34,18 @@ public sealed class TcpCommandTests
         using var taken = new TcpListener(IPAddress.Loopback, FreePorts.Tcp());
         taken.Start();
         var port = ((IPEndPoint)taken.LocalEndpoint).Port;
-        await FailsAsync($"ordo: 127.0.0.1:{port} is taken: stop what listens there, or choose another port.", "tcp", $"{port}");
-        await FailsAsync("ordo: 192.0.2.1 is no address of this machine: choose another --host.", "tcp", $"{port}", "--host", "192.0.2.1");
+        await FailsAsync(
+            $"ordo: 127.0.0.1:{port} is taken: stop what listens there, or choose another port.",
+            "tcp",
+            $"{port}"
+        );
+        await FailsAsync(
+            "ordo: 192.0.2.1 is no address of this machine: choose another --host.",
+            "tcp",
+            $"{port}",
+            "--host",
+            "192.0.2.1"
+        );
     }
 
     [Fact]
@@ -42,7 +54,10 @@ public sealed class TcpCommandTests
         var address = FreeAddress.Take();
         await using var server = WorkProgram.Start("tcp", $"{address.Port}", "--workers", "2");
         await server.ErrorAsync(line => line.Contains("listens", StringComparison.Ordinal));
-        Assert.Equal(["2 is prime", "10 is not prime", "-7 is not prime", "x invalid input", "9223372036854775783 is prime"], await AskAsync("ask", address.Port, "2", "10", "-7", "x", "9223372036854775783"));
+        Assert.Equal(
+            ["2 is prime", "10 is not prime", "-7 is not prime", "x invalid input", "9223372036854775783 is prime"],
+            await AskAsync("ask", address.Port, "2", "10", "-7", "x", "9223372036854775783")
+        );
 
         using var silent = new TcpClient(address.Host, address.Port);
         using var typing = new TcpClient(address.Host, address.Port);
@@ -53,7 +68,9 @@ public sealed class TcpCommandTests
         typing.Client.Hear("is prime");
         Assert.Equal(0, await server.InterruptAsync());
         Assert.Equal(["", "Shutting down", "Done"], server.Output.TakeLast(3));
-        Assert.All(server.Output.SkipLast(3), line => Assert.Matches(@"^\('127\.0\.0\.1', \d+\) (connected|disconnected)$", line));
+        Assert.All(server.Output.SkipLast(3), line =>
+            Assert.Matches(@"^\('127\.0\.0\.1', \d+\) (connected|disconnected)$", line)
+        );
         Assert.Single(server.Errors);
         Assert.True(FreePorts.IsFree(address.Port));
     }
@@ -64,7 +81,10 @@ public sealed class TcpCommandTests
         var address = FreeAddress.Take();
         await using var server = WorkProgram.Start("tcp", $"{address.Port}", "--binary", "--full");
         await server.ErrorAsync(line => line.Contains("listens", StringComparison.Ordinal));
-        Assert.Equal(["15492781 is prime", "15492810 is not prime"], await AskAsync("binary", address.Port, "15492781", "15492810"));
+        Assert.Equal(
+            ["15492781 is prime", "15492810 is not prime"],
+            await AskAsync("binary", address.Port, "15492781", "15492810")
+        );
         Assert.Equal(0, await server.StopAsync());
         Assert.Equal("Done", server.Output[^1]);
     }

@@ -9,7 +9,10 @@ namespace Ordo.Workers.Tests.Texts;
 public sealed class TextWorkTests
 {
     private static Arbitrary<string> Texts { get; } =
-        Gen.Elements("a", " ", "ö", "\u0301", "😀", "\ud83d", "\ude00", "ab").ArrayOf().Select(string.Concat).ToArbitrary();
+        Gen.Elements("a", " ", "ö", "\u0301", "😀", "\ud83d", "\ude00", "ab")
+            .ArrayOf()
+            .Select(string.Concat)
+            .ToArbitrary();
 
     [Theory]
     [InlineData("", "")]
@@ -24,9 +27,12 @@ public sealed class TextWorkTests
     [Fact]
     public void A_reversed_text_has_the_same_code_points()
     {
-        Prop.ForAll(Texts, text => text.EnumerateRunes().All(rune => rune == Rune.ReplacementChar)
-            || HasLoneHalf(text)
-            || TextWork.Reverse(text).EnumerateRunes().SequenceEqual(text.EnumerateRunes().Reverse())).CheckWithTestSeed();
+        Prop.ForAll(Texts, text =>
+                text.EnumerateRunes().All(rune => rune == Rune.ReplacementChar)
+                || HasLoneHalf(text)
+                || TextWork.Reverse(text).EnumerateRunes().SequenceEqual(text.EnumerateRunes().Reverse())
+            )
+            .CheckWithTestSeed();
         Prop.ForAll(Texts, text => TextWork.Reverse(text).Order().SequenceEqual(text.Order())).CheckWithTestSeed();
     }
 
@@ -47,9 +53,12 @@ public sealed class TextWorkTests
     public void Parts_joined_are_the_text()
     {
         Prop.ForAll(Texts, Texts, (text, delimiter) =>
-            TextWork.TrySplit(text, delimiter, out var parts)
-                ? string.Join(delimiter, parts) == text && parts.All(part => !part.Contains(delimiter, StringComparison.Ordinal))
-                : delimiter.Length == 0).CheckWithTestSeed();
+                TextWork.TrySplit(text, delimiter, out var parts)
+                    ? string.Join(delimiter, parts) == text
+                        && parts.All(part => !part.Contains(delimiter, StringComparison.Ordinal))
+                    : delimiter.Length == 0
+            )
+            .CheckWithTestSeed();
     }
 
     [Fact]

@@ -18,8 +18,19 @@ public sealed class BrokerTests
     [Fact]
     public void A_request_goes_to_the_workers_and_an_answer_to_all_clients()
     {
-        Take(_broker.FromClient([[1], [], "isprime 7"u8.ToArray()]));
-        Expect("client \u0001 _ ack", "console Received request: b'isprime 7'", "console found keywords", "workers isprime 7");
+        Take(
+            _broker.FromClient([
+                [1],
+                [],
+                "isprime 7"u8.ToArray(),
+            ])
+        );
+        Expect(
+            "client \u0001 _ ack",
+            "console Received request: b'isprime 7'",
+            "console found keywords",
+            "workers isprime 7"
+        );
         Take(Broker.FromPublisher(["7 is prime"u8.ToArray()]));
         Expect("console 7 is prime", "clients 7 is prime");
     }
@@ -36,7 +47,13 @@ public sealed class BrokerTests
     {
         var broker = new Broker(echoesAll: true);
         Take(broker.FromClient(Said.Frames("c1 _ isprime")));
-        Expect("client c1 _ ack", "console Received request: b'isprime'", "clients isprime", "console found keywords", "workers isprime");
+        Expect(
+            "client c1 _ ack",
+            "console Received request: b'isprime'",
+            "clients isprime",
+            "console found keywords",
+            "workers isprime"
+        );
     }
 
     [Theory]
@@ -46,7 +63,10 @@ public sealed class BrokerTests
     [InlineData("c1 _")]
     [InlineData("c1")]
     [InlineData("c1 1 2 3 4 5 6 7 8 _ hello")]
-    public void Odd_messages_are_acknowledged_where_that_is_possible_and_nothing_more(string message, params string[] effects)
+    public void Odd_messages_are_acknowledged_where_that_is_possible_and_nothing_more(
+        string message,
+        params string[] effects
+    )
     {
         FromClient(message);
         Expect(effects);
@@ -55,12 +75,37 @@ public sealed class BrokerTests
     [Fact]
     public void What_is_no_text_is_shown_to_nobody()
     {
-        Take(_broker.FromClient([[1], [], [0xff]]));
-        Take(_broker.FromClient([[1], [], [.. "isprime "u8, 0xff]]));
-        Take(Broker.FromPublisher([[0xff]]));
-        Take(Broker.FromPublisher([[]]));
+        Take(
+            _broker.FromClient([
+                [1],
+                [],
+                [0xff],
+            ])
+        );
+        Take(
+            _broker.FromClient([
+                [1],
+                [],
+                [.. "isprime "u8, 0xff],
+            ])
+        );
+        Take(
+            Broker.FromPublisher([
+                [0xff],
+            ])
+        );
+        Take(
+            Broker.FromPublisher([
+                [],
+            ])
+        );
         Take(Broker.FromPublisher(Said.Frames("two frames")));
-        Expect("client \u0001 _ ack", "console Received request: b'\\xff'", "client \u0001 _ ack", "console Received request: b'isprime \\xff'");
+        Expect(
+            "client \u0001 _ ack",
+            "console Received request: b'\\xff'",
+            "client \u0001 _ ack",
+            "console Received request: b'isprime \\xff'"
+        );
     }
 
     [Fact]

@@ -1,7 +1,8 @@
-
 namespace Ordo.Workers.Tests.ZeroMq;
 
-/// <summary>The checks of specs/s06 §5, with processes, between ours and peers of pyzmq that are written from the specification.</summary>
+/// <summary>
+/// The checks of specs/s06 §5, with processes, between ours and peers of pyzmq that are written from the specification.
+/// </summary>
 [Tier(TestTier.Integration)]
 public sealed class ClassicModeTests
 {
@@ -82,7 +83,15 @@ public sealed class ClassicModeTests
         await Room.RepeatAsync(other, "there", "there");
         await Room.RepeatAsync(client, "isprime 2", "2 is prime");
         await Room.RepeatAsync(client, "gcd 1 1", "gcd for 1 1 is 1");
-        foreach (var (line, shown) in new[] { ("hello", "hello"), ("isprime 7", "7 is prime"), ("isprime 10", "10 is not prime"), ("gcd 12 18", "gcd for 12 18 is 6") })
+        foreach (
+            var (line, shown) in new[]
+            {
+                ("hello", "hello"),
+                ("isprime 7", "7 is prime"),
+                ("isprime 10", "10 is not prime"),
+                ("gcd 12 18", "gcd for 12 18 is 6"),
+            }
+        )
         {
             var seen = other.LineAsync(text => text == shown);
             await Room.AskAsync(client, line, shown);

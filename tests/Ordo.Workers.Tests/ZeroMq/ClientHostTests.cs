@@ -28,7 +28,11 @@ public sealed class ClientHostTests
         var inputs = ZmqEndpoint.Tcp("127.0.0.1", FreePorts.Tcp());
         var tooLong = new string('x', ZmqLimits.FrameBytes + 1);
         await using var hosts = new RunningHosts();
-        var client = hosts.Start(NewClient(inputs, texts.LastEndpoint(), $"a\n\n{tooLong}\nb\n"), client => client.Run(), client => client.Stop());
+        var client = hosts.Start(
+            NewClient(inputs, texts.LastEndpoint(), $"a\n\n{tooLong}\nb\n"),
+            client => client.Run(),
+            client => client.Stop()
+        );
         using (var first = new ZmqSocket(context, ZmqSocketKind.Router))
         {
             first.Bind(inputs);
@@ -49,7 +53,14 @@ public sealed class ClientHostTests
     }
 
     private static ClientHost NewClient(string inputs, string outputs, string typed) =>
-        new(inputs, outputs, new StringReader(typed), new ClientConsole(TextWriter.Null, isTerminal: false), static _ => { }, TimeProvider.System);
+        new(
+            inputs,
+            outputs,
+            new StringReader(typed),
+            new ClientConsole(TextWriter.Null, isTerminal: false),
+            static _ => { },
+            TimeProvider.System
+        );
 
     private static async Task<byte[][]> ReceiveAsync(ZmqSocket socket)
     {

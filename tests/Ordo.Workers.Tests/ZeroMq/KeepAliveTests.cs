@@ -3,7 +3,9 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Tests.ZeroMq;
 
-/// <summary>Who only listens never sends anything that would fail: the system has to ask whether the other end is there.</summary>
+/// <summary>
+/// Who only listens never sends anything that would fail: the system has to ask whether the other end is there.
+/// </summary>
 [Tier(TestTier.Integration)]
 public sealed class KeepAliveTests
 {
@@ -35,12 +37,21 @@ public sealed class KeepAliveTests
         }
     }
 
-    /// <summary>What runs for each end of the connections to a port (proc(5), /proc/net/tcp): addresses in the second and third column, an established connection is 01, then the queues, then the timer.</summary>
+    /// <summary>
+    /// What runs for each end of the connections to a port (proc(5), /proc/net/tcp): addresses in the second and third
+    /// column, an established connection is 01, then the queues, then the timer.
+    /// </summary>
     private static string[] TimersOf(int port) =>
-    [
-        .. File.ReadLines("/proc/net/tcp")
-            .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
-            .Where(words => words[3] == "01" && (words[1].EndsWith($":{port:X4}", StringComparison.Ordinal) || words[2].EndsWith($":{port:X4}", StringComparison.Ordinal)))
-            .Select(words => words[5][..2]),
-    ];
+        [
+            .. File.ReadLines("/proc/net/tcp")
+                .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+                .Where(words =>
+                    words[3] == "01"
+                    && (
+                        words[1].EndsWith($":{port:X4}", StringComparison.Ordinal)
+                        || words[2].EndsWith($":{port:X4}", StringComparison.Ordinal)
+                    )
+                )
+                .Select(words => words[5][..2]),
+        ];
 }

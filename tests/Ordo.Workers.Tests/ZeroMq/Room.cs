@@ -3,10 +3,15 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Tests.ZeroMq;
 
-/// <summary>Four free ports, and processes of ours and of Python around them. The tests skip where libzmq is not to be had.</summary>
+/// <summary>
+/// Four free ports, and processes of ours and of Python around them. The tests skip where libzmq is not to be had.
+/// </summary>
 internal sealed class Room : IAsyncDisposable
 {
-    /// <summary>How often a line is repeated: a publisher knows nobody until the subscriber's word has reached it, and nothing tells when that is.</summary>
+    /// <summary>
+    /// How often a line is repeated: a publisher knows nobody until the subscriber's word has reached it, and nothing
+    /// tells when that is.
+    /// </summary>
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
     private readonly string[] _ports = [.. Enumerable.Range(0, 4).Select(_ => $"{FreePorts.Tcp()}")];
@@ -15,7 +20,8 @@ internal sealed class Room : IAsyncDisposable
     public Room() => Prerequisite.Require(Record.Exception(LibzmqLibrary.Require) is null, "the package libzmq5");
 
     /// <summary>Starts <c>ordo work zmq …</c> with the ports that the role takes.</summary>
-    public RunningProgram Start(string role, params string[] options) => Keep(WorkProgram.Start(["zmq", role, .. PortsOf(role), .. options]));
+    public RunningProgram Start(string role, params string[] options) =>
+        Keep(WorkProgram.Start(["zmq", role, .. PortsOf(role), .. options]));
 
     /// <summary>Starts our broker and waits until it listens.</summary>
     public async Task<RunningProgram> StartBrokerAsync(params string[] options)
@@ -26,18 +32,25 @@ internal sealed class Room : IAsyncDisposable
     }
 
     /// <summary>Starts a role of the peer.</summary>
-    public RunningProgram StartPython(string role) => Keep(Python.Start("ZeroMq/zmq_peer.py", ["zmq"], [role, .. PortsOf(role)]));
+    public RunningProgram StartPython(string role) =>
+        Keep(Python.Start("ZeroMq/zmq_peer.py", ["zmq"], [role, .. PortsOf(role)]));
 
     /// <summary>Types a line again and again until another one is shown.</summary>
-    public static async Task RepeatAsync(RunningProgram client, string line, string shown, RunningProgram? shownBy = null)
+    public static async Task RepeatAsync(
+        RunningProgram client,
+        string line,
+        string shown,
+        RunningProgram? shownBy = null
+    )
     {
         var seen = (shownBy ?? client).LineAsync(text => text == shown);
         using var timer = new PeriodicTimer(Interval);
         do
         {
             await client.TypeAsync(line);
-        }
-        while (await Task.WhenAny(seen, timer.WaitForNextTickAsync(TestContext.Current.CancellationToken).AsTask()) != seen);
+        } while (
+            await Task.WhenAny(seen, timer.WaitForNextTickAsync(TestContext.Current.CancellationToken).AsTask()) != seen
+        );
         await seen;
     }
 
@@ -57,12 +70,13 @@ internal sealed class Room : IAsyncDisposable
         }
     }
 
-    private string[] PortsOf(string role) => role switch
-    {
-        "broker" or "server" => _ports,
-        "client" or "odd" => _ports[..2],
-        _ => _ports[2..],
-    };
+    private string[] PortsOf(string role) =>
+        role switch
+        {
+            "broker" or "server" => _ports,
+            "client" or "odd" => _ports[..2],
+            _ => _ports[2..],
+        };
 
     private RunningProgram Keep(RunningProgram program)
     {

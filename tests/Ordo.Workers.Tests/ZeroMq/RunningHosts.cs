@@ -1,6 +1,9 @@
 namespace Ordo.Workers.Tests.ZeroMq;
 
-/// <summary>Hosts that run in this process, each on a thread of its own. However a test ends, they are stopped first, and disposed when none runs any more.</summary>
+/// <summary>
+/// Hosts that run in this process, each on a thread of its own. However a test ends, they are stopped first, and
+/// disposed when none runs any more.
+/// </summary>
 internal sealed class RunningHosts : IAsyncDisposable
 {
     private readonly List<(IDisposable Host, Action Stop, Task Running)> _hosts = [];
@@ -17,7 +20,8 @@ internal sealed class RunningHosts : IAsyncDisposable
     }
 
     /// <summary>Does what waits on a thread of its own.</summary>
-    public static Task OnThread(Action action) => Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    public static Task OnThread(Action action) =>
+        Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     public async ValueTask DisposeAsync()
     {

@@ -26,7 +26,10 @@ public sealed class WorkerAnswerTests
     [InlineData("gcd   12   18", "gcd for 12 18 is 6")]
     [InlineData("gcd -12 +018", "gcd for -12 +018 is 6")]
     [InlineData("gcd 0 0", "gcd for 0 0 is 0")]
-    [InlineData("gcd 340282366920938463463374607431768211456 1267650600228229401496703205376", "gcd for 340282366920938463463374607431768211456 1267650600228229401496703205376 is 1267650600228229401496703205376")]
+    [InlineData(
+        "gcd 340282366920938463463374607431768211456 1267650600228229401496703205376",
+        "gcd for 340282366920938463463374607431768211456 1267650600228229401496703205376 is 1267650600228229401496703205376"
+    )]
     [InlineData("gcd 4", null)]
     [InlineData("gcd 1 2 3", null)]
     [InlineData("gcd a b", null)]
@@ -41,5 +44,6 @@ public sealed class WorkerAnswerTests
         Assert.Null(Answer($"isprime {new string('7', 5000)}", Keyword.IsPrime));
     }
 
-    private static string? Answer(string line, Keyword keyword) => WorkerAnswer.To(Encoding.UTF8.GetBytes(line), keyword, () => false);
+    private static string? Answer(string line, Keyword keyword) =>
+        WorkerAnswer.To(Encoding.UTF8.GetBytes(line), keyword, () => false);
 }

@@ -21,7 +21,8 @@ public sealed class WorkerHostTests
         hosts.Start(
             new WorkerHost(requests.LastEndpoint(), outputs, Keyword.IsPrime, static _ => { }, TimeProvider.System),
             worker => worker.Run(),
-            worker => worker.Stop());
+            worker => worker.Stop()
+        );
         var asking = RunningHosts.OnThread(() =>
         {
             Assert.Equal("\u0001isprime", Encoding.UTF8.GetString(requests.Receive()[0])); // It subscribes.

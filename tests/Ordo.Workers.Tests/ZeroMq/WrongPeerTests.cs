@@ -3,7 +3,10 @@ using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Tests.ZeroMq;
 
-/// <summary>libzmq gives a connection up for good when its peer is of the wrong kind, and worker and client come back all the same.</summary>
+/// <summary>
+/// libzmq gives a connection up for good when its peer is of the wrong kind, and worker and client come back all the
+/// same.
+/// </summary>
 [Tier(TestTier.Integration)]
 public sealed class WrongPeerTests
 {
@@ -16,16 +19,36 @@ public sealed class WrongPeerTests
         using var shown = new Awaited("7 is prime");
         using var typed = new Repeated("isprime 7", shown.Seen);
         await using var hosts = new RunningHosts();
-        hosts.Start(new WorkerHost(endpoints[2], endpoints[3], Keyword.IsPrime, static _ => { }, TimeProvider.System), worker => worker.Run(), worker => worker.Stop());
         hosts.Start(
-            new ClientHost(endpoints[0], endpoints[1], typed, new ClientConsole(shown, isTerminal: false), static _ => { }, TimeProvider.System),
+            new WorkerHost(endpoints[2], endpoints[3], Keyword.IsPrime, static _ => { }, TimeProvider.System),
+            worker => worker.Run(),
+            worker => worker.Stop()
+        );
+        hosts.Start(
+            new ClientHost(
+                endpoints[0],
+                endpoints[1],
+                typed,
+                new ClientConsole(shown, isTerminal: false),
+                static _ => { },
+                TimeProvider.System
+            ),
             client => client.Run(),
-            client => client.Stop());
-        await RunningHosts.OnThread(() => MeetWrongPeers(endpoints)).WaitAsync(Until.Limit, TestContext.Current.CancellationToken);
+            client => client.Stop()
+        );
+        await RunningHosts
+            .OnThread(() => MeetWrongPeers(endpoints))
+            .WaitAsync(Until.Limit, TestContext.Current.CancellationToken);
         hosts.Start(
-            new BrokerHost(new BrokerPorts("127.0.0.1", ports[0], ports[1], ports[2], ports[3]), echoesAll: false, static _ => { }, TimeProvider.System),
+            new BrokerHost(
+                new BrokerPorts("127.0.0.1", ports[0], ports[1], ports[2], ports[3]),
+                echoesAll: false,
+                static _ => { },
+                TimeProvider.System
+            ),
             broker => broker.Run(),
-            broker => broker.Stop());
+            broker => broker.Stop()
+        );
         await shown.Seen.WaitAsync(Until.Limit, TestContext.Current.CancellationToken);
     }
 
@@ -42,7 +65,10 @@ public sealed class WrongPeerTests
         }
     }
 
-    /// <summary>Types a line again and again until another one is seen: a publisher knows nobody until the subscriber's word has reached it, and nothing tells when that is.</summary>
+    /// <summary>
+    /// Types a line again and again until another one is seen: a publisher knows nobody until the subscriber's word has
+    /// reached it, and nothing tells when that is.
+    /// </summary>
     private sealed class Repeated(string line, Task seen) : TextReader
     {
         private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);

@@ -10,7 +10,12 @@ internal static class Batches
         var bytes = 0;
         foreach (var entry in entries)
         {
-            if (batch.Count > 0 && (batch.Count == Comparison.MaxEntriesPerMessage || bytes + entry.Size > Comparison.MaxBytesPerMessage))
+            if (
+                batch.Count > 0
+                && (
+                    batch.Count == Comparison.MaxEntriesPerMessage || bytes + entry.Size > Comparison.MaxBytesPerMessage
+                )
+            )
             {
                 yield return batch;
                 batch = [];

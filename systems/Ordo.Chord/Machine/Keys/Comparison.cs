@@ -4,13 +4,24 @@ namespace Ordo.Chord.Machine.Keys;
 
 /// <summary>Compares what two nodes hold of a range, and exchanges what is newer.</summary>
 /// <remarks>
-/// Sums of parts come first, then smaller parts where they differ, then entries. Afterwards both hold the newer state of each key, or only
-/// this node when nothing is to be given. One question is open at a time: a node that gets a million entries still answers others in time.
+/// Sums of parts come first, then smaller parts where they differ, then entries. Afterwards both hold the newer state
+/// of each key, or only this node when nothing is to be given. One question is open at a time: a node that gets a
+/// million entries still answers others in time.
 /// </remarks>
 /// <param name="gives">Whether the other one gets what it lacks.</param>
 /// <param name="isCharge">Whether the other one is to hold copies of the range from now on.</param>
-/// <param name="then">Called at the end: whether all was heard that the other one has, and whether it took all that it lacks.</param>
-internal sealed class Comparison(NodeContext node, Questions questions, KeyStore store, NodeRef other, bool gives, bool isCharge, Action<bool, bool> then)
+/// <param name="then">
+/// Called at the end: whether all was heard that the other one has, and whether it took all that it lacks.
+/// </param>
+internal sealed class Comparison(
+    NodeContext node,
+    Questions questions,
+    KeyStore store,
+    NodeRef other,
+    bool gives,
+    bool isCharge,
+    Action<bool, bool> then
+)
 {
     /// <summary>How many entries with their texts go into one message. Their bytes have a limit of their own.</summary>
     public const int MaxEntriesPerMessage = 512;
@@ -32,7 +43,9 @@ internal sealed class Comparison(NodeContext node, Questions questions, KeyStore
         GoOn();
     }
 
-    /// <summary>The next question: what is known to differ is exchanged before more is compared, so that little waits here.</summary>
+    /// <summary>
+    /// The next question: what is known to differ is exchanged before more is compared, so that little waits here.
+    /// </summary>
     private void GoOn()
     {
         if (!_isWhole)
@@ -60,24 +73,28 @@ internal sealed class Comparison(NodeContext node, Questions questions, KeyStore
     private void Compare(RingId from, RingId to, bool charges)
     {
         var digests = Parts.Digests(store, from, to);
-        questions.Ask(other, number => new Compare(number, from, to, digests, charges), reply =>
-        {
-            _isWhole = reply is Compared;
-            if (reply is Compared compared)
+        questions.Ask(
+            other,
+            number => new Compare(number, from, to, digests, charges),
+            reply =>
             {
-                var parts = Parts.Of(from, to);
-                foreach (var difference in compared.Differences)
+                _isWhole = reply is Compared;
+                if (reply is Compared compared)
                 {
-                    if (difference.Part >= 0 && difference.Part < parts.Count)
+                    var parts = Parts.Of(from, to);
+                    foreach (var difference in compared.Differences)
                     {
-                        var (start, end) = parts[difference.Part];
-                        Reconcile(start, end, difference, isWholeWay: parts.Count == 1);
+                        if (difference.Part >= 0 && difference.Part < parts.Count)
+                        {
+                            var (start, end) = parts[difference.Part];
+                            Reconcile(start, end, difference, isWholeWay: parts.Count == 1);
+                        }
                     }
                 }
-            }
 
-            GoOn();
-        });
+                GoOn();
+            }
+        );
     }
 
     private void Reconcile(RingId from, RingId to, Difference difference, bool isWholeWay)
@@ -114,18 +131,25 @@ internal sealed class Comparison(NodeContext node, Questions questions, KeyStore
     private void Fetch()
     {
         var names = _wanted.GetRange(0, CountForMessage());
-        questions.Ask(other, number => new Fetch(number, names), reply =>
-        {
-            _isWhole = reply is Fetched;
-            if (reply is Fetched fetched)
+        questions.Ask(
+            other,
+            number => new Fetch(number, names),
+            reply =>
             {
-                Merge(fetched.Entries);
-                var answered = fetched.HasMore && fetched.Entries.Count > 0 ? names.IndexOf(fetched.Entries[^1].Name) + 1 : names.Count;
-                _wanted.RemoveRange(0, answered > 0 ? answered : names.Count);
-            }
+                _isWhole = reply is Fetched;
+                if (reply is Fetched fetched)
+                {
+                    Merge(fetched.Entries);
+                    var answered =
+                        fetched.HasMore && fetched.Entries.Count > 0
+                            ? names.IndexOf(fetched.Entries[^1].Name) + 1
+                            : names.Count;
+                    _wanted.RemoveRange(0, answered > 0 ? answered : names.Count);
+                }
 
-            GoOn();
-        });
+                GoOn();
+            }
+        );
     }
 
     /// <summary>How many of the wanted names go into one message.</summary>
@@ -146,21 +170,25 @@ internal sealed class Comparison(NodeContext node, Questions questions, KeyStore
     {
         var batch = store.ToSend(Batches.First(_missing, out _), node.Now);
         _missing.RemoveRange(0, batch.Count);
-        questions.Ask(other, number => new Hold(number, batch, _chargeFrom), reply =>
-        {
-            _isWhole = reply is Held;
-            if (reply is Held held)
+        questions.Ask(
+            other,
+            number => new Hold(number, batch, _chargeFrom),
+            reply =>
             {
-                Merge(held.Newer);
-                if (held.IsFull)
+                _isWhole = reply is Held;
+                if (reply is Held held)
                 {
-                    _isFull = true;
-                    _missing.Clear();
+                    Merge(held.Newer);
+                    if (held.IsFull)
+                    {
+                        _isFull = true;
+                        _missing.Clear();
+                    }
                 }
-            }
 
-            GoOn();
-        });
+                GoOn();
+            }
+        );
     }
 
     private void Merge(IReadOnlyList<Entry> entries)

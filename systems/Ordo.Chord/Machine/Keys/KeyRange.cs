@@ -2,20 +2,27 @@ using Ordo.Machine;
 
 namespace Ordo.Chord.Machine.Keys;
 
-/// <summary>The range of places that a node owns, from its predecessor to itself, and how far it may rely on that.</summary>
+/// <summary>
+/// The range of places that a node owns, from its predecessor to itself, and how far it may rely on that.
+/// </summary>
 /// <remarks>
-/// It has a lease while its successor agrees: two nodes that both believe to own a place cannot both have the lease of the node behind
-/// them. It is settled once the node has heard from the other holders what it may not know yet.
+/// It has a lease while its successor agrees: two nodes that both believe to own a place cannot both have the lease of
+/// the node behind them. It is settled once the node has heard from the other holders what it may not know yet.
 /// </remarks>
 internal sealed class KeyRange(NodeContext node)
 {
     private RingId? _settledFrom;
     private Instant _leaseUntil = Instant.Never;
 
-    /// <summary>Where the range begins, excluded: the place of the predecessor. The node's own place when it owns the whole ring.</summary>
+    /// <summary>
+    /// Where the range begins, excluded: the place of the predecessor. The node's own place when it owns the whole
+    /// ring.
+    /// </summary>
     public RingId Start { get; private set; } = node.Self.Id;
 
-    /// <summary>The node that agreed after nobody had for a time, and may have served the range until then; null once settled.</summary>
+    /// <summary>
+    /// The node that agreed after nobody had for a time, and may have served the range until then; null once settled.
+    /// </summary>
     public NodeRef? Former { get; private set; }
 
     /// <summary>When places were last added to what this node may serve.</summary>
@@ -82,7 +89,10 @@ internal sealed class KeyRange(NodeContext node)
         _leaseUntil = Instant.Max(_leaseUntil, until);
     }
 
-    /// <summary>The successor that agreed does not answer: what it knows and this node does not is no longer known to be nothing.</summary>
+    /// <summary>
+    /// The successor that agreed does not answer: what it knows and this node does not is no longer known to be
+    /// nothing.
+    /// </summary>
     public void LoseSuccessor()
     {
         if (!IsAllSettled && _leaseUntil != Instant.Forever)

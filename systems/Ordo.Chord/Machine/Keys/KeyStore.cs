@@ -21,7 +21,10 @@ internal sealed class KeyStore(TimeSpan retention)
     /// <summary>What the entries take, in bytes.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The highest count of a forgotten removal: new keys count on from here, to be newer than removals others remember.</summary>
+    /// <summary>
+    /// The highest count of a forgotten removal: new keys count on from here, to be newer than removals others
+    /// remember.
+    /// </summary>
     public ulong Forgotten { get; private set; }
 
     /// <summary>The entry of a name; null when there is none.</summary>
@@ -67,7 +70,13 @@ internal sealed class KeyStore(TimeSpan retention)
     }
 
     /// <summary>An entry as it is sent: with the age of a removal.</summary>
-    public Entry ToSend(Entry entry, Instant now) => _removedAt.TryGetValue(entry.Name, out var removedAt) && entry.IsRemoved ? entry with { Age = now - removedAt } : entry;
+    public Entry ToSend(Entry entry, Instant now) =>
+        _removedAt.TryGetValue(entry.Name, out var removedAt) && entry.IsRemoved
+            ? entry with
+            {
+                Age = now - removedAt,
+            }
+            : entry;
 
     public List<Entry> ToSend(List<Entry> entries, Instant now) => entries.ConvertAll(entry => ToSend(entry, now));
 
@@ -86,9 +95,14 @@ internal sealed class KeyStore(TimeSpan retention)
         while (_toForget.TryPeek(out var name, out var until) && until <= now.Microseconds)
         {
             _toForget.Dequeue();
-            if (_removedAt.TryGetValue(name, out var removedAt) && removedAt + retention <= now && Find(name) is { } removed)
+            if (
+                _removedAt.TryGetValue(name, out var removedAt)
+                && removedAt + retention <= now
+                && Find(name) is { } removed
+            )
             {
-                Forgotten = removed.Version > new EntryVersion(Forgotten, ulong.MaxValue) ? removed.Version.Counter : Forgotten;
+                Forgotten =
+                    removed.Version > new EntryVersion(Forgotten, ulong.MaxValue) ? removed.Version.Counter : Forgotten;
                 Drop(removed);
             }
         }
@@ -97,7 +111,8 @@ internal sealed class KeyStore(TimeSpan retention)
     /// <summary>The entries on a way round the ring, in its order. The store must not change meanwhile.</summary>
     /// <param name="from">Where the way begins, excluded.</param>
     /// <param name="to">Where it ends, included; the whole ring when it is where the way begins.</param>
-    public IEnumerable<Entry> In(RingId from, RingId to) => InNames(new EntryName(from, LastKey), new EntryName(to, LastKey), wraps: to <= from);
+    public IEnumerable<Entry> In(RingId from, RingId to) =>
+        InNames(new EntryName(from, LastKey), new EntryName(to, LastKey), wraps: to <= from);
 
     /// <summary>The entries on a way round the ring that come after one of them.</summary>
     public IEnumerable<Entry> After(EntryName after, RingId to)
@@ -189,7 +204,9 @@ internal sealed class KeyStore(TimeSpan retention)
 
     private static Entry Probe(EntryName name) => new(name, null, default, []);
 
-    /// <summary>By place, then by key; the entry without a key comes first, and <see cref="LastKey"/> itself last of all.</summary>
+    /// <summary>
+    /// By place, then by key; the entry without a key comes first, and <see cref="LastKey"/> itself last of all.
+    /// </summary>
     private sealed class ByName : IComparer<Entry>
     {
         public static int Compare(EntryName left, EntryName right)
@@ -200,7 +217,9 @@ internal sealed class KeyStore(TimeSpan retention)
                 return places;
             }
 
-            return ReferenceEquals(left.Key, LastKey) ? 1 : ReferenceEquals(right.Key, LastKey) ? -1 : string.CompareOrdinal(left.Key, right.Key);
+            return ReferenceEquals(left.Key, LastKey) ? 1
+                : ReferenceEquals(right.Key, LastKey) ? -1
+                : string.CompareOrdinal(left.Key, right.Key);
         }
 
         public int Compare(Entry? x, Entry? y) => Compare(x!.Name, y!.Name);

@@ -1,6 +1,8 @@
 namespace Ordo.Chord.Machine.Keys;
 
-/// <summary>Cuts a way round the ring into equal parts, to find where two nodes' entries differ without telling all of them.</summary>
+/// <summary>
+/// Cuts a way round the ring into equal parts, to find where two nodes' entries differ without telling all of them.
+/// </summary>
 internal static class Parts
 {
     /// <summary>How many parts a way is cut into: a power of two.</summary>

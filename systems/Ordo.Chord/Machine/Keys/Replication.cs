@@ -7,19 +7,31 @@ namespace Ordo.Chord.Machine.Keys;
 
 /// <summary>Keeps each key on as many nodes as it should be on.</summary>
 /// <remarks>
-/// An owner compares its range with the nodes behind it, again and again, and at once when one of them is new. Strays, which nobody asked
-/// this node to hold, go to their owner and are dropped here; only an owner takes them, so that no stray becomes two. An owner takes no
-/// writes from others that think they own the key: one that was long on its way could undo what was acknowledged since. Each entry says how
-/// new it is, so that a node that comes back brings nothing back.
+/// An owner compares its range with the nodes behind it, again and again, and at once when one of them is new. Strays,
+/// which nobody asked this node to hold, go to their owner and are dropped here; only an owner takes them, so that no
+/// stray becomes two. An owner takes no writes from others that think they own the key: one that was long on its way
+/// could undo what was acknowledged since. Each entry says how new it is, so that a node that comes back brings nothing
+/// back.
 /// </remarks>
-internal sealed class Replication(NodeContext node, Questions questions, RoutingTable table, Membership membership, KeyRange range, KeyStore store)
+internal sealed class Replication(
+    NodeContext node,
+    Questions questions,
+    RoutingTable table,
+    Membership membership,
+    KeyRange range,
+    KeyStore store
+)
 {
     private const int MaxSummaries = 256;
 
-    /// <summary>The keys of one part in a message; all sixteen parts together stay below what a message takes.</summary>
+    /// <summary>
+    /// The keys of one part in a message; all sixteen parts together stay below what a message takes.
+    /// </summary>
     private const int MaxSummaryChars = 64 * 1024;
 
-    /// <summary>How many entries are given to a classic node at a time: that many calls end within the time of one question.</summary>
+    /// <summary>
+    /// How many entries are given to a classic node at a time: that many calls end within the time of one question.
+    /// </summary>
     private const int MaxToClassic = 16;
 
     private readonly Coverage _coverage = new(node);
@@ -29,16 +41,22 @@ internal sealed class Replication(NodeContext node, Questions questions, Routing
     private Instant _straysFrom = Instant.Forever;
     private Instant _noStrays;
 
-    /// <summary>Whether strays came that perhaps only this node, their owner, holds; reset by whoever has it compare.</summary>
+    /// <summary>
+    /// Whether strays came that perhaps only this node, their owner, holds; reset by whoever has it compare.
+    /// </summary>
     public bool HasTakenStrays { get; set; }
 
     /// <summary>How a lookup is begun here.</summary>
     public Func<RingId, Step> Own { get; set; } = _ => throw new InvalidOperationException();
 
-    /// <summary>The nodes that hold a copy of each key of this one, in order: the next ones, one for each host.</summary>
+    /// <summary>
+    /// The nodes that hold a copy of each key of this one, in order: the next ones, one for each host.
+    /// </summary>
     public List<NodeRef> Holders() => Behind(node.Options.Replicas - 1);
 
-    /// <summary>The nodes that may know more of the keys here: the holders, or without copies the successor, which owned them.</summary>
+    /// <summary>
+    /// The nodes that may know more of the keys here: the holders, or without copies the successor, which owned them.
+    /// </summary>
     public List<NodeRef> Others()
     {
         var others = Behind(Math.Max(1, node.Options.Replicas - 1));
@@ -47,16 +65,26 @@ internal sealed class Replication(NodeContext node, Questions questions, Routing
         return others;
     }
 
-    /// <summary>Adds a node that may have owned keys of this one; one of the same host, too, which holds no copies.</summary>
+    /// <summary>
+    /// Adds a node that may have owned keys of this one; one of the same host, too, which holds no copies.
+    /// </summary>
     private void AddOwner(List<NodeRef> others, NodeRef? owner)
     {
-        if (owner is not null && owner != node.Self && !others.Contains(owner) && Knows(owner) && !membership.Classic.Contains(owner.Address))
+        if (
+            owner is not null
+            && owner != node.Self
+            && !others.Contains(owner)
+            && Knows(owner)
+            && !membership.Classic.Contains(owner.Address)
+        )
         {
             others.Add(owner);
         }
     }
 
-    /// <summary>Compares the whole range with <see cref="Others"/> and settles it when all are heard; only holders get entries.</summary>
+    /// <summary>
+    /// Compares the whole range with <see cref="Others"/> and settles it when all are heard; only holders get entries.
+    /// </summary>
     public void Compare()
     {
         if (_isComparing)
@@ -95,7 +123,9 @@ internal sealed class Replication(NodeContext node, Questions questions, Routing
         }
     }
 
-    /// <summary>Takes entries to hold; a sender that is no longer their owner learns so by <see cref="Held.RangeStart"/>.</summary>
+    /// <summary>
+    /// Takes entries to hold; a sender that is no longer their owner learns so by <see cref="Held.RangeStart"/>.
+    /// </summary>
     public void Take(NodeRef from, Hold hold)
     {
         Charge(from, hold.ChargeFrom);
@@ -128,7 +158,9 @@ internal sealed class Replication(NodeContext node, Questions questions, Routing
         node.Send(from, new Held(hold.Number, newer, range.Start, isFull));
     }
 
-    /// <summary>What makes the store no larger is always taken: removals above all, since they are what makes room.</summary>
+    /// <summary>
+    /// What makes the store no larger is always taken: removals above all, since they are what makes room.
+    /// </summary>
     private bool HasRoomFor(Entry entry)
     {
         var growth = entry.IsRemoved ? 0 : entry.Size - (store.Find(entry.Name)?.Size ?? 0);
@@ -179,7 +211,9 @@ internal sealed class Replication(NodeContext node, Questions questions, Routing
             var mine = store.DigestOf(start, end);
             if (mine != compare.Parts[i])
             {
-                differences.Add(new Difference(i, parts.Count > 1 && IsMuch(mine, start, end) ? null : Summaries(start, end)));
+                differences.Add(
+                    new Difference(i, parts.Count > 1 && IsMuch(mine, start, end) ? null : Summaries(start, end))
+                );
             }
         }
 
@@ -215,7 +249,9 @@ internal sealed class Replication(NodeContext node, Questions questions, Routing
         else if (node.Now >= _straysFrom)
         {
             _movesStrays = true;
-            new Lookup(node, questions, stray.Name.Place, found => MoveTo(found.Owner, stray)).StartHere(Own(stray.Name.Place));
+            new Lookup(node, questions, stray.Name.Place, found => MoveTo(found.Owner, stray)).StartHere(
+                Own(stray.Name.Place)
+            );
         }
     }
 
@@ -240,14 +276,18 @@ internal sealed class Replication(NodeContext node, Questions questions, Routing
         var most = membership.Classic.Contains(owner.Address) ? MaxToClassic : strays.Count;
         var batch = store.ToSend(Batches.First(strays.GetRange(0, Math.Min(most, strays.Count)), out _), node.Now);
         _movesStrays = true;
-        questions.Ask(owner, number => new Hold(number, batch, ChargeFrom: null), reply =>
-        {
-            _movesStrays = false;
-            if (reply is Held { IsFull: false } held && DropTaken(batch, held.RangeStart, owner.Id))
+        questions.Ask(
+            owner,
+            number => new Hold(number, batch, ChargeFrom: null),
+            reply =>
             {
-                MoveStrays();
+                _movesStrays = false;
+                if (reply is Held { IsFull: false } held && DropTaken(batch, held.RangeStart, owner.Id))
+                {
+                    MoveStrays();
+                }
             }
-        });
+        );
     }
 
     private bool DropTaken(List<Entry> given, RingId from, RingId to)
@@ -255,7 +295,12 @@ internal sealed class Replication(NodeContext node, Questions questions, Routing
         var dropped = false;
         foreach (var entry in given)
         {
-            if (entry.Name.Place.IsIn(from, to) && store.Find(entry.Name) is { } mine && mine.Version == entry.Version && IsStray(mine))
+            if (
+                entry.Name.Place.IsIn(from, to)
+                && store.Find(entry.Name) is { } mine
+                && mine.Version == entry.Version
+                && IsStray(mine)
+            )
             {
                 store.Drop(mine);
                 dropped = true;
@@ -265,7 +310,9 @@ internal sealed class Replication(NodeContext node, Questions questions, Routing
         return dropped;
     }
 
-    /// <summary>Drops what nobody took for so long that it may have been removed elsewhere, and that forgotten.</summary>
+    /// <summary>
+    /// Drops what nobody took for so long that it may have been removed elsewhere, and that forgotten.
+    /// </summary>
     private void DropStrays()
     {
         List<Entry> strays = [.. store.All()];
@@ -365,7 +412,11 @@ internal sealed class Replication(NodeContext node, Questions questions, Routing
                 break;
             }
 
-            if (next.Address != node.Self.Address && !membership.Classic.Contains(next.Address) && !nodes.Exists(other => other.Address == next.Address))
+            if (
+                next.Address != node.Self.Address
+                && !membership.Classic.Contains(next.Address)
+                && !nodes.Exists(other => other.Address == next.Address)
+            )
             {
                 nodes.Add(next);
             }

@@ -7,9 +7,17 @@ namespace Ordo.Chord.Machine.Maintenance;
 
 /// <summary>Takes a node off the ring in order.</summary>
 /// <remarks>
-/// What is being written is ended, the keys go to the node behind, then both neighbours are told. The last node of a ring simply ends.
+/// What is being written is ended, the keys go to the node behind, then both neighbours are told. The last node of a
+/// ring simply ends.
 /// </remarks>
-internal sealed class Departure(NodeContext node, Questions questions, RoutingTable table, Membership membership, KeyRange range, KeyStore store)
+internal sealed class Departure(
+    NodeContext node,
+    Questions questions,
+    RoutingTable table,
+    Membership membership,
+    KeyRange range,
+    KeyStore store
+)
 {
     private bool _waits;
     private Instant _notBefore = Instant.Never;
@@ -26,7 +34,9 @@ internal sealed class Departure(NodeContext node, Questions questions, RoutingTa
         _waits = true;
     }
 
-    /// <summary>Goes on when no write is under way: what is acknowledged after the keys are given would stay behind.</summary>
+    /// <summary>
+    /// Goes on when no write is under way: what is acknowledged after the keys are given would stay behind.
+    /// </summary>
     public void GoOn(bool isWriting)
     {
         if (_waits && !isWriting && node.Now >= _notBefore)
@@ -51,7 +61,8 @@ internal sealed class Departure(NodeContext node, Questions questions, RoutingTa
             return;
         }
 
-        // The successor is charged with the range: until it owns it, what it was given is no stray that it would give back.
+        // The successor is charged with the range: until it owns it, what it was given is no stray that it would give
+        // back.
         var changes = range.Changes;
         new Comparison(node, questions, store, successor, gives: true, isCharge: true, (_, isGiven) =>
         {
@@ -61,7 +72,8 @@ internal sealed class Departure(NodeContext node, Questions questions, RoutingTa
             }
             else
             {
-                // Again, with what others left here meanwhile, or to the next one. Not at once: that one may have no room.
+                // Again, with what others left here meanwhile, or to the next one. Not at once: that one may have no
+                // room.
                 (_waits, _notBefore) = (true, node.Now + (node.Options.StabilizeInterval / 10));
             }
         }).Start(range.Start, node.Self.Id);
@@ -91,7 +103,11 @@ internal sealed class Departure(NodeContext node, Questions questions, RoutingTa
 
     private void TellPredecessor(NodeRef? successor)
     {
-        if (table.Predecessor is not { } predecessor || predecessor == successor || membership.Classic.Contains(predecessor.Address))
+        if (
+            table.Predecessor is not { } predecessor
+            || predecessor == successor
+            || membership.Classic.Contains(predecessor.Address)
+        )
         {
             membership.Standing = Standing.Gone;
             return;

@@ -30,7 +30,9 @@ internal sealed class FingerUpkeep(NodeContext node, Questions questions, Routin
         }).StartHere(own(start));
     }
 
-    /// <summary>The first finger from a number on that leads past the successor; after the last, the first such one again.</summary>
+    /// <summary>
+    /// The first finger from a number on that leads past the successor; after the last, the first such one again.
+    /// </summary>
     private int FirstBehindSuccessor(int from)
     {
         var space = node.Options.Space;
@@ -47,7 +49,9 @@ internal sealed class FingerUpkeep(NodeContext node, Questions questions, Routin
         return from == 0 ? space.Bits - 1 : FirstBehindSuccessor(0);
     }
 
-    /// <summary>Sets a finger and the next ones that begin before the same owner, which may be this node itself.</summary>
+    /// <summary>
+    /// Sets a finger and the next ones that begin before the same owner, which may be this node itself.
+    /// </summary>
     private void SetAllThatItServes(int index, NodeRef owner)
     {
         var space = node.Options.Space;

@@ -6,8 +6,8 @@ namespace Ordo.Chord.Machine.Maintenance;
 
 /// <summary>Brings a node onto a ring, with no key out of reach meanwhile.</summary>
 /// <remarks>
-/// It finds the node behind its own place, fetches the keys up to that place from it, and only then stands before it. Until the node behind
-/// agrees nobody is led here.
+/// It finds the node behind its own place, fetches the keys up to that place from it, and only then stands before it.
+/// Until the node behind agrees nobody is led here.
 /// </remarks>
 internal sealed class Joining(NodeContext node, Questions questions, Membership membership, KeyStore store)
 {
@@ -36,45 +36,53 @@ internal sealed class Joining(NodeContext node, Questions questions, Membership 
     }
 
     private void AskNeighboursOf(NodeRef successor) =>
-        questions.Ask(successor, number => new AskNeighbours(number), reply =>
-        {
-            if (reply is not Neighbours neighbours)
+        questions.Ask(
+            successor,
+            number => new AskNeighbours(number),
+            reply =>
             {
-                OnFailure($"{successor.Address} fell silent");
+                if (reply is not Neighbours neighbours)
+                {
+                    OnFailure($"{successor.Address} fell silent");
+                }
+                else if (!node.Self.Id.IsIn(neighbours.RangeStart, successor.Id))
+                {
+                    OnFailure($"{successor.Address} has other neighbours by now");
+                }
+                else
+                {
+                    FetchFrom(successor, neighbours, after: null);
+                }
             }
-            else if (!node.Self.Id.IsIn(neighbours.RangeStart, successor.Id))
-            {
-                OnFailure($"{successor.Address} has other neighbours by now");
-            }
-            else
-            {
-                FetchFrom(successor, neighbours, after: null);
-            }
-        });
+        );
 
     private void FetchFrom(NodeRef successor, Neighbours around, EntryName? after) =>
-        questions.Ask(successor, number => new FetchRange(number, around.RangeStart, node.Self.Id, after), reply =>
-        {
-            if (reply is not Fetched page)
+        questions.Ask(
+            successor,
+            number => new FetchRange(number, around.RangeStart, node.Self.Id, after),
+            reply =>
             {
-                OnFailure($"{successor.Address} fell silent");
-                return;
-            }
+                if (reply is not Fetched page)
+                {
+                    OnFailure($"{successor.Address} fell silent");
+                    return;
+                }
 
-            foreach (var entry in page.Entries)
-            {
-                store.Merge(entry, node.Now);
-            }
+                foreach (var entry in page.Entries)
+                {
+                    store.Merge(entry, node.Now);
+                }
 
-            if (page.HasMore && page.Entries.Count > 0)
-            {
-                FetchFrom(successor, around, page.Entries[^1].Name);
+                if (page.HasMore && page.Entries.Count > 0)
+                {
+                    FetchFrom(successor, around, page.Entries[^1].Name);
+                }
+                else
+                {
+                    membership.Enter(Others(around.Predecessor), around.RangeStart, successor, around.Successors);
+                }
             }
-            else
-            {
-                membership.Enter(Others(around.Predecessor), around.RangeStart, successor, around.Successors);
-            }
-        });
+        );
 
     private NodeRef? Others(NodeRef? predecessor) => predecessor == node.Self ? null : predecessor;
 }

@@ -26,16 +26,19 @@ internal enum Standing
 
 /// <summary>Keeps the ring whole: who stands before this node and who behind it.</summary>
 /// <remarks>
-/// The rules are those of Zave ("How to Make Chord Correct", 2015), since the original ones lose nodes: a node that joins takes over the
-/// whole list of its successor; stabilising adopts a list only from a node that answered; a predecessor is replaced by one that is nearer,
-/// or when it is dead (rectify), and is dropped when it is silent (flush). Only a node that is itself accepted by the one behind it accepts
-/// one before it: chains of nodes that nobody has accepted would else own the same places. What the other one takes for its own must have
-/// been this node's until now. A predecessor in the middle of it was told before that part of it is its own: the other one hears of it
+/// The rules are those of Zave ("How to Make Chord Correct", 2015), since the original ones lose nodes: a node that
+/// joins takes over the whole list of its successor; stabilising adopts a list only from a node that answered; a
+/// predecessor is replaced by one that is nearer, or when it is dead (rectify), and is dropped when it is silent
+/// (flush). Only a node that is itself accepted by the one behind it accepts one before it: chains of nodes that nobody
+/// has accepted would else own the same places. What the other one takes for its own must have been this node's until
+/// now. A predecessor in the middle of it was told before that part of it is its own: the other one hears of it
 /// instead, and asks again.
 /// </remarks>
 internal sealed class Membership(NodeContext node, Questions questions, RoutingTable table, KeyRange range)
 {
-    /// <summary>For how many rounds a node without a lease waits for the one behind it, before it gives its own word.</summary>
+    /// <summary>
+    /// For how many rounds a node without a lease waits for the one behind it, before it gives its own word.
+    /// </summary>
     private const int PatientRounds = 4;
 
     private readonly Remembered _remembered = new();
@@ -59,10 +62,14 @@ internal sealed class Membership(NodeContext node, Questions questions, RoutingT
     /// <summary>Grows whenever the nodes behind this one change.</summary>
     public int Changes { get; private set; }
 
-    /// <summary>The addresses of nodes that speak the classic protocol only: they are not asked and do not ask.</summary>
+    /// <summary>
+    /// The addresses of nodes that speak the classic protocol only: they are not asked and do not ask.
+    /// </summary>
     public HashSet<string> Classic { get; } = [];
 
-    /// <summary>Whether the successor has been told that this node goes: from then on only that one may serve the range.</summary>
+    /// <summary>
+    /// Whether the successor has been told that this node goes: from then on only that one may serve the range.
+    /// </summary>
     public bool IsHandingOver { get; set; }
 
     /// <summary>Who has the keys of this node since it is leaving; null before.</summary>
@@ -81,7 +88,9 @@ internal sealed class Membership(NodeContext node, Questions questions, RoutingT
         Changes++;
     }
 
-    /// <summary>Whether the node behind may have given the places from here on to another one, while this one stood still.</summary>
+    /// <summary>
+    /// Whether the node behind may have given the places from here on to another one, while this one stood still.
+    /// </summary>
     /// <remarks>Where nobody agrees for some rounds all stood still, and somebody has to begin.</remarks>
     private bool MayBeReplaced => !node.Options.TableIsGiven && !range.HasLease && _roundsWithoutLease < PatientRounds;
 
@@ -117,7 +126,9 @@ internal sealed class Membership(NodeContext node, Questions questions, RoutingT
     /// <summary>An address that was heard of and may lead to parts of the ring that this one has lost.</summary>
     public void Remember(string address) => _remembered.Add(address);
 
-    /// <summary>Takes over the place between two nodes that a join has found, unless it was given up meanwhile.</summary>
+    /// <summary>
+    /// Takes over the place between two nodes that a join has found, unless it was given up meanwhile.
+    /// </summary>
     public void Enter(NodeRef? predecessor, RingId rangeStart, NodeRef successor, IReadOnlyList<NodeRef> behind)
     {
         if (Standing != Standing.Joining)
@@ -147,7 +158,9 @@ internal sealed class Membership(NodeContext node, Questions questions, RoutingT
         Stabilize();
     }
 
-    /// <summary>One round: is the node behind this one still there, has somebody come between, does it know this one?</summary>
+    /// <summary>
+    /// One round: is the node behind this one still there, has somebody come between, does it know this one?
+    /// </summary>
     public void Stabilize()
     {
         _hurriedBehind = null;
@@ -191,10 +204,12 @@ internal sealed class Membership(NodeContext node, Questions questions, RoutingT
         }
     }
 
-    /// <summary>Looks for a nearer successor through others, so that the rings that a broken network made become one again.</summary>
+    /// <summary>
+    /// Looks for a nearer successor through others, so that the rings that a broken network made become one again.
+    /// </summary>
     /// <remarks>
-    /// It asks nodes that fell silent or by which this one joined, and every other time one of the same host: virtual nodes that knew only
-    /// nodes that died find each other in this way.
+    /// It asks nodes that fell silent or by which this one joined, and every other time one of the same host: virtual
+    /// nodes that knew only nodes that died find each other in this way.
     /// </remarks>
     public void LookForLostNodes()
     {
@@ -223,10 +238,15 @@ internal sealed class Membership(NodeContext node, Questions questions, RoutingT
         var number = notify.Number;
         if (!_isAccepted || MayBeReplaced || (candidate != old && range.Owns(candidate.Id) && !range.IsAllSettled))
         {
-            // It cedes nothing before it knows what it owns and holds: it would give away keys of others, or without their writes.
+            // It cedes nothing before it knows what it owns and holds: it would give away keys of others, or without
+            // their writes.
             node.Send(candidate, new Notified(number, null));
         }
-        else if (candidate == old || candidate == node.Self || (old is not null && IsTrusted(old) && old.Id.IsBetween(notify.RangeStart, candidate.Id)))
+        else if (
+            candidate == old
+            || candidate == node.Self
+            || (old is not null && IsTrusted(old) && old.Id.IsBetween(notify.RangeStart, candidate.Id))
+        )
         {
             Confirm(candidate, number);
         }
@@ -239,21 +259,30 @@ internal sealed class Membership(NodeContext node, Questions questions, RoutingT
         {
             // The answer does not wait for that of the old one: the candidate would take this node for dead meanwhile.
             Confirm(candidate, number);
-            questions.Ask(old, asked => new Ping(asked), reply =>
-            {
-                if (reply is null && table.Predecessor is null)
+            questions.Ask(
+                old,
+                asked => new Ping(asked),
+                reply =>
                 {
-                    Precede(candidate);
-                    node.Send(candidate, new LookBehind());
+                    if (reply is null && table.Predecessor is null)
+                    {
+                        Precede(candidate);
+                        node.Send(candidate, new LookBehind());
+                    }
                 }
-            });
+            );
         }
     }
 
     /// <summary>The node before or behind this one goes in order and tells who closes the gap.</summary>
     public void SeeOff(NodeRef leaver, Leaving leaving)
     {
-        if (table.Predecessor is { } between && leaving.Successors.Count > 0 && leaving.Successors[0] == node.Self && between.Id.IsBetween(leaver.Id, node.Self.Id))
+        if (
+            table.Predecessor is { } between
+            && leaving.Successors.Count > 0
+            && leaving.Successors[0] == node.Self
+            && between.Id.IsBetween(leaver.Id, node.Self.Id)
+        )
         {
             // The keys came to the wrong node: somebody has come between.
             node.Send(leaver, new Notified(leaving.Number, between));
@@ -314,7 +343,9 @@ internal sealed class Membership(NodeContext node, Questions questions, RoutingT
         }
     }
 
-    /// <summary>The connection to an address broke: whoever is behind it may be dropped without waiting for its lease.</summary>
+    /// <summary>
+    /// The connection to an address broke: whoever is behind it may be dropped without waiting for its lease.
+    /// </summary>
     public void Lose(string address)
     {
         _lastNotifyOfPredecessor = table.Predecessor?.Address == address ? Instant.Never : _lastNotifyOfPredecessor;
@@ -369,7 +400,10 @@ internal sealed class Membership(NodeContext node, Questions questions, RoutingT
         }
 
         var ordered = InOrder(living);
-        var before = predecessor is not null && predecessor != node.Self && !_silent.Contains(predecessor) ? predecessor : ordered.Count > 0 ? ordered[^1] : null;
+        var before =
+            predecessor is not null && predecessor != node.Self && !_silent.Contains(predecessor) ? predecessor
+            : ordered.Count > 0 ? ordered[^1]
+            : null;
         if (!Same(table.Successors, ordered.GetRange(0, System.Math.Min(ordered.Count, node.Options.Successors))))
         {
             table.SetSuccessors(null, ordered);
@@ -396,23 +430,27 @@ internal sealed class Membership(NodeContext node, Questions questions, RoutingT
             return;
         }
 
-        questions.Ask(successor, number => new Notify(number, range.Start), reply =>
-        {
-            if (reply is not Notified { Predecessor: { } before } || IsHandingOver || successor != table.Successor)
+        questions.Ask(
+            successor,
+            number => new Notify(number, range.Start),
+            reply =>
             {
-                return;
-            }
+                if (reply is not Notified { Predecessor: { } before } || IsHandingOver || successor != table.Successor)
+                {
+                    return;
+                }
 
-            if (before == node.Self)
-            {
-                _isAccepted = true;
-                range.Grant(sent, successor);
+                if (before == node.Self)
+                {
+                    _isAccepted = true;
+                    range.Grant(sent, successor);
+                }
+                else if (!node.Options.TableIsGiven)
+                {
+                    HearOf(before, successor);
+                }
             }
-            else if (!node.Options.TableIsGiven)
-            {
-                HearOf(before, successor);
-            }
-        });
+        );
     }
 
     /// <summary>The node behind this one has somebody else before it.</summary>
@@ -444,38 +482,46 @@ internal sealed class Membership(NodeContext node, Questions questions, RoutingT
             return;
         }
 
-        questions.Ask(successor, number => new AskNeighbours(number), reply =>
-        {
-            if (reply is not Neighbours neighbours)
+        questions.Ask(
+            successor,
+            number => new AskNeighbours(number),
+            reply =>
             {
-                // It was dropped; the next one in the list is asked.
-                AskSuccessor();
-                return;
-            }
+                if (reply is not Neighbours neighbours)
+                {
+                    // It was dropped; the next one in the list is asked.
+                    AskSuccessor();
+                    return;
+                }
 
-            SetSuccessors(successor, neighbours.Successors);
-            if (neighbours.Predecessor is { } between && between.Id.IsBetween(node.Self.Id, successor.Id))
-            {
-                AskNewSuccessor(between);
+                SetSuccessors(successor, neighbours.Successors);
+                if (neighbours.Predecessor is { } between && between.Id.IsBetween(node.Self.Id, successor.Id))
+                {
+                    AskNewSuccessor(between);
+                }
+                else
+                {
+                    EndRound();
+                }
             }
-            else
-            {
-                EndRound();
-            }
-        });
+        );
     }
 
     /// <summary>Somebody has come between: its list is adopted if it answers.</summary>
     private void AskNewSuccessor(NodeRef between) =>
-        questions.Ask(between, number => new AskNeighbours(number), reply =>
-        {
-            if (reply is Neighbours neighbours)
+        questions.Ask(
+            between,
+            number => new AskNeighbours(number),
+            reply =>
             {
-                SetSuccessors(between, neighbours.Successors);
-            }
+                if (reply is Neighbours neighbours)
+                {
+                    SetSuccessors(between, neighbours.Successors);
+                }
 
-            EndRound();
-        });
+                EndRound();
+            }
+        );
 
     private void EndRound()
     {
@@ -507,7 +553,8 @@ internal sealed class Membership(NodeContext node, Questions questions, RoutingT
     }
 
     /// <summary>A predecessor that has this node's word may rely on it for the time of a lease.</summary>
-    private bool IsTrusted(NodeRef predecessor) => table.Predecessor == predecessor && node.Now <= _lastNotifyOfPredecessor + node.Options.Lease;
+    private bool IsTrusted(NodeRef predecessor) =>
+        table.Predecessor == predecessor && node.Now <= _lastNotifyOfPredecessor + node.Options.Lease;
 
     private void Confirm(NodeRef candidate, ulong number)
     {
@@ -543,10 +590,17 @@ internal sealed class Membership(NodeContext node, Questions questions, RoutingT
         }
     }
 
-    /// <remarks>Where the registry names others, and some spoke to this node lately, it is this node that hears badly.</remarks>
+    /// <remarks>
+    /// Where the registry names others, and some spoke to this node lately, it is this node that hears badly.
+    /// </remarks>
     private void BeAloneIfSo()
     {
-        if (IsOnRing && table.IsAlone && table.Known().Count == 0 && (_named.Count == 0 || _lastHeard + (node.Options.OperationTimeout * 2) < node.Now))
+        if (
+            IsOnRing
+            && table.IsAlone
+            && table.Known().Count == 0
+            && (_named.Count == 0 || _lastHeard + (node.Options.OperationTimeout * 2) < node.Now)
+        )
         {
             _isAccepted = true; // There is nobody left who could.
             range.OwnEverything();
@@ -573,17 +627,25 @@ internal sealed class Membership(NodeContext node, Questions questions, RoutingT
 
     private void Adopt(NodeRef? candidate)
     {
-        if (candidate is not null && candidate != node.Self && (table.Successors.Count == 0 || candidate.Id.IsBetween(node.Self.Id, table.Successor.Id)))
+        if (
+            candidate is not null
+            && candidate != node.Self
+            && (table.Successors.Count == 0 || candidate.Id.IsBetween(node.Self.Id, table.Successor.Id))
+        )
         {
-            questions.Ask(candidate, number => new AskNeighbours(number), reply =>
-            {
-                if (reply is Neighbours neighbours)
+            questions.Ask(
+                candidate,
+                number => new AskNeighbours(number),
+                reply =>
                 {
-                    range.EndOwningEverything();
-                    SetSuccessors(candidate, neighbours.Successors);
-                    NotifySuccessor();
+                    if (reply is Neighbours neighbours)
+                    {
+                        range.EndOwningEverything();
+                        SetSuccessors(candidate, neighbours.Successors);
+                        NotifySuccessor();
+                    }
                 }
-            });
+            );
         }
     }
 

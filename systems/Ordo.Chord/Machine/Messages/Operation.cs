@@ -24,15 +24,20 @@ internal enum OperationKind
 
 internal static class OperationKinds
 {
-    public static bool IsWrite(this OperationKind kind) => kind is OperationKind.Save or OperationKind.Put or OperationKind.Remove;
+    public static bool IsWrite(this OperationKind kind) =>
+        kind is OperationKind.Save or OperationKind.Put or OperationKind.Remove;
 }
 
-/// <summary>A client's operation on its way to the owner of the key, handed on from node to node (recursive lookup).</summary>
+/// <summary>
+/// A client's operation on its way to the owner of the key, handed on from node to node (recursive lookup).
+/// </summary>
 /// <param name="Origin">The node that a client asked: the outcome goes straight to it.</param>
 /// <param name="Stamp">A random number that stays the same when the operation is sent again.</param>
 /// <param name="Path">The nodes it passed, the origin first.</param>
 /// <param name="IsAtOwner">Whether whoever sent it takes the receiver for the owner.</param>
-/// <param name="IsRepeat">Whether it may have been done already: it was sent before, or waited somewhere on its way.</param>
+/// <param name="IsRepeat">
+/// Whether it may have been done already: it was sent before, or waited somewhere on its way.
+/// </param>
 internal sealed record Operation(
     NodeRef Origin,
     ulong Number,
@@ -43,7 +48,8 @@ internal sealed record Operation(
     ulong Stamp,
     IReadOnlyList<NodeRef> Path,
     bool IsAtOwner,
-    bool IsRepeat) : RingMessage;
+    bool IsRepeat
+) : RingMessage;
 
 /// <summary>How an operation ended.</summary>
 internal enum OutcomeKind
@@ -69,4 +75,11 @@ internal enum OutcomeKind
 /// <param name="Text">The text, for <see cref="OperationKind.Get"/>.</param>
 /// <param name="Path">The nodes it passed, the origin first and the owner last.</param>
 /// <param name="Problem">A sentence, for what was refused or is unknown.</param>
-internal sealed record Outcome(ulong Number, OutcomeKind Kind, NodeRef? Owner, string? Text, IReadOnlyList<NodeRef> Path, string? Problem) : RingMessage;
+internal sealed record Outcome(
+    ulong Number,
+    OutcomeKind Kind,
+    NodeRef? Owner,
+    string? Text,
+    IReadOnlyList<NodeRef> Path,
+    string? Problem
+) : RingMessage;

@@ -26,9 +26,17 @@ internal sealed record AskStep(ulong Number, RingId Target) : Question(Number);
 
 /// <summary>What a node knows of the way to a place.</summary>
 /// <param name="Owns">Whether it owns the place itself.</param>
-/// <param name="Owners">Those behind the place when the node lies just before it, the first living one the owner; else empty.</param>
+/// <param name="Owners">
+/// Those behind the place when the node lies just before it, the first living one the owner; else empty.
+/// </param>
 /// <param name="Closer">Nodes between it and the place, the nearest to the place first.</param>
-internal sealed record Step(ulong Number, bool Owns, NodeRef? Predecessor, IReadOnlyList<NodeRef> Owners, IReadOnlyList<NodeRef> Closer) : Reply(Number);
+internal sealed record Step(
+    ulong Number,
+    bool Owns,
+    NodeRef? Predecessor,
+    IReadOnlyList<NodeRef> Owners,
+    IReadOnlyList<NodeRef> Closer
+) : Reply(Number);
 
 /// <summary>Who stands around you?</summary>
 internal sealed record AskNeighbours(ulong Number) : Question(Number);
@@ -37,10 +45,17 @@ internal sealed record AskNeighbours(ulong Number) : Question(Number);
 /// <param name="Predecessor">The node before it; null while it knows none.</param>
 /// <param name="RangeStart">Where its range begins, excluded.</param>
 /// <param name="Successors">The nodes behind it, in order.</param>
-internal sealed record Neighbours(ulong Number, NodeRef? Predecessor, RingId RangeStart, IReadOnlyList<NodeRef> Successors) : Reply(Number);
+internal sealed record Neighbours(
+    ulong Number,
+    NodeRef? Predecessor,
+    RingId RangeStart,
+    IReadOnlyList<NodeRef> Successors
+) : Reply(Number);
 
 /// <summary>I think that I stand just before you (Zave's rectify).</summary>
-/// <param name="RangeStart">Where the asker's range begins, excluded; the other one cedes only what it owns itself.</param>
+/// <param name="RangeStart">
+/// Where the asker's range begins, excluded; the other one cedes only what it owns itself.
+/// </param>
 internal sealed record Notify(ulong Number, RingId RangeStart) : Question(Number);
 
 /// <summary>Who stands there indeed.</summary>
@@ -52,15 +67,19 @@ internal sealed record LookBehind : RingMessage;
 
 /// <summary>I go. My keys are with my successor; these are my neighbours.</summary>
 /// <remarks>
-/// Answered by <see cref="Farewell"/>, or by <see cref="Notified"/> when somebody else stands before the one that was told.
+/// Answered by <see cref="Farewell"/>, or by <see cref="Notified"/> when somebody else stands before the one that was
+/// told.
 /// </remarks>
-internal sealed record Leaving(ulong Number, NodeRef? Predecessor, RingId RangeStart, IReadOnlyList<NodeRef> Successors) : Question(Number);
+internal sealed record Leaving(ulong Number, NodeRef? Predecessor, RingId RangeStart, IReadOnlyList<NodeRef> Successors)
+    : Question(Number);
 
 /// <summary>The neighbour has closed the gap.</summary>
 internal sealed record Farewell(ulong Number) : Reply(Number);
 
 /// <summary>Hold these entries, if you have no newer ones.</summary>
-/// <param name="ChargeFrom">Where the range of the asker begins, if the other one is to hold a copy of it from now on.</param>
+/// <param name="ChargeFrom">
+/// Where the range of the asker begins, if the other one is to hold a copy of it from now on.
+/// </param>
 internal sealed record Hold(ulong Number, IReadOnlyList<Entry> Entries, RingId? ChargeFrom) : Question(Number);
 
 /// <summary>They are held.</summary>
@@ -85,13 +104,16 @@ internal sealed record Fetched(ulong Number, IReadOnlyList<Entry> Entries, bool 
 /// <param name="To">Where it ends, included.</param>
 /// <param name="Parts">What the asker has in each part.</param>
 /// <param name="IsCharge">Whether the asker owns the whole way and the other one is to hold a copy of it.</param>
-internal sealed record Compare(ulong Number, RingId From, RingId To, IReadOnlyList<Digest> Parts, bool IsCharge) : Question(Number);
+internal sealed record Compare(ulong Number, RingId From, RingId To, IReadOnlyList<Digest> Parts, bool IsCharge)
+    : Question(Number);
 
 /// <summary>The parts that differ.</summary>
 internal sealed record Compared(ulong Number, IReadOnlyList<Difference> Differences) : Reply(Number);
 
 /// <summary>A part that differs.</summary>
-/// <param name="Holds">What the answering node has in it; null when that is too much to tell, and smaller parts are to be compared.</param>
+/// <param name="Holds">
+/// What the answering node has in it; null when that is too much to tell, and smaller parts are to be compared.
+/// </param>
 internal sealed record Difference(int Part, IReadOnlyList<Summary>? Holds);
 
 /// <summary>An entry without its text.</summary>

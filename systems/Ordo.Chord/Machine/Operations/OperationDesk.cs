@@ -9,15 +9,24 @@ namespace Ordo.Chord.Machine.Operations;
 
 /// <summary>Takes operations from clients and other nodes, and brings them to the owners of their keys.</summary>
 /// <remarks>
-/// What is not this node's goes to the next node on its way (recursive lookup). When no outcome comes back, the owner is looked up step by
-/// step (iterative lookup) and asked again, with the same stamp, until the time is over.
+/// What is not this node's goes to the next node on its way (recursive lookup). When no outcome comes back, the owner
+/// is looked up step by step (iterative lookup) and asked again, with the same stamp, until the time is over.
 /// </remarks>
-internal sealed class OperationDesk(NodeContext node, Questions questions, RoutingTable table, Membership membership, KeyRange range, OwnedKeys owned)
+internal sealed class OperationDesk(
+    NodeContext node,
+    Questions questions,
+    RoutingTable table,
+    Membership membership,
+    KeyRange range,
+    OwnedKeys owned
+)
 {
     /// <summary>How many operations of clients may be open at one node.</summary>
     private const int MaxOpen = 16 * 1024;
 
-    /// <summary>How many bytes of texts may be open at one node: all of them may stand on one link, which takes twice as much.</summary>
+    /// <summary>
+    /// How many bytes of texts may be open at one node: all of them may stand on one link, which takes twice as much.
+    /// </summary>
     private const int MaxOpenBytes = 16 * 1024 * 1024;
 
     /// <summary>How many operations may wait for this node to know whether they are its own.</summary>
@@ -40,7 +49,18 @@ internal sealed class OperationDesk(NodeContext node, Questions questions, Routi
     public ulong Submit(OperationKind kind, string key, string? text)
     {
         var number = ++_last;
-        var operation = new Operation(node.Self, number, kind, key, node.Options.Space.PlaceOf(key), text, node.Random.NextBits() | 1, [], IsAtOwner: false, IsRepeat: false);
+        var operation = new Operation(
+            node.Self,
+            number,
+            kind,
+            key,
+            node.Options.Space.PlaceOf(key),
+            text,
+            node.Random.NextBits() | 1,
+            [],
+            IsAtOwner: false,
+            IsRepeat: false
+        );
         if (Check(operation) is { } problem)
         {
             node.Outbox.End(new Outcome(number, OutcomeKind.Refused, null, null, [], problem));
@@ -60,7 +80,10 @@ internal sealed class OperationDesk(NodeContext node, Questions questions, Routi
         operation = operation with { Path = [.. operation.Path, node.Self] };
         if (operation.Path.Count > node.Options.MaxHops)
         {
-            Refuse(operation, $"the lookup passed {node.Options.MaxHops} nodes and found no owner: the ring is not whole, try again");
+            Refuse(
+                operation,
+                $"the lookup passed {node.Options.MaxHops} nodes and found no owner: the ring is not whole, try again"
+            );
         }
         else if (range.Owns(operation.Place))
         {
@@ -158,7 +181,9 @@ internal sealed class OperationDesk(NodeContext node, Questions questions, Routi
         }
     }
 
-    /// <summary>The next node on the way (specs/s08 §5), and whether it owns the place, as the list of successors tells.</summary>
+    /// <summary>
+    /// The next node on the way (specs/s08 §5), and whether it owns the place, as the list of successors tells.
+    /// </summary>
     private NodeRef? NextNode(Operation operation, out bool isOwner)
     {
         var place = operation.Place;
@@ -182,8 +207,7 @@ internal sealed class OperationDesk(NodeContext node, Questions questions, Routi
         return table.ClosestTo(place);
     }
 
-    private void TryStepByStep(Operation operation) =>
-        new Lookup(node, questions, operation.Place, found =>
+    private void TryStepByStep(Operation operation) => new Lookup(node, questions, operation.Place, found =>
         {
             if (found.Owner is null || !_open.ContainsKey(operation.Number))
             {
@@ -204,8 +228,18 @@ internal sealed class OperationDesk(NodeContext node, Questions questions, Routi
     private void EndUnknown(Operation operation)
     {
         var reads = operation.Kind is OperationKind.Find or OperationKind.Get or OperationKind.Locate;
-        var problem = $"no owner of place {node.Options.Space.Show(operation.Place)} answered within {node.Options.OperationTimeout.TotalSeconds} s";
-        End(new Outcome(operation.Number, OutcomeKind.Unknown, null, null, [node.Self], reads ? $"{problem}: try again" : $"{problem}: look whether it was done"));
+        var problem =
+            $"no owner of place {node.Options.Space.Show(operation.Place)} answered within {node.Options.OperationTimeout.TotalSeconds} s";
+        End(
+            new Outcome(
+                operation.Number,
+                OutcomeKind.Unknown,
+                null,
+                null,
+                [node.Self],
+                reads ? $"{problem}: try again" : $"{problem}: look whether it was done"
+            )
+        );
     }
 
     private void Park(Operation operation)
@@ -222,7 +256,11 @@ internal sealed class OperationDesk(NodeContext node, Questions questions, Routi
 
     private void RouteParked(Instant until, Operation operation)
     {
-        if (range.Owns(operation.Place) ? owned.MayServe(operation) || membership.Heir is not null : NextNode(operation, out _) is not null)
+        if (
+            range.Owns(operation.Place)
+                ? owned.MayServe(operation) || membership.Heir is not null
+                : NextNode(operation, out _) is not null
+        )
         {
             // Its last step was here. It has waited, and its origin may have sent it again meanwhile.
             Route(operation with { Path = [.. Steps(operation)], IsRepeat = true });
@@ -260,7 +298,9 @@ internal sealed class OperationDesk(NodeContext node, Questions questions, Routi
             return $"the key has {keyBytes} bytes, allowed are {ChordOptions.MaxKeyBytes}";
         }
 
-        return operation.Text is { } text && Encoding.UTF8.GetByteCount(text) is var textBytes and > ChordOptions.MaxTextBytes
+        return
+            operation.Text is { } text
+            && Encoding.UTF8.GetByteCount(text) is var textBytes and > ChordOptions.MaxTextBytes
             ? $"the text has {textBytes} bytes, allowed are {ChordOptions.MaxTextBytes}"
             : null;
     }

@@ -8,16 +8,27 @@ namespace Ordo.Chord.Machine.Operations;
 
 /// <summary>Does the operations on the keys that this node owns, one after the other for each key.</summary>
 /// <remarks>
-/// Reads are answered from what it holds; writes are acknowledged once every node that should hold the key has it. Where its range is not
-/// settled yet it asks the other holders first, and every holder has what it then tells of a key before it is told: nothing that a client
-/// has seen is lost with one node.
+/// Reads are answered from what it holds; writes are acknowledged once every node that should hold the key has it.
+/// Where its range is not settled yet it asks the other holders first, and every holder has what it then tells of a key
+/// before it is told: nothing that a client has seen is lost with one node.
 /// </remarks>
-internal sealed class OwnedKeys(NodeContext node, Questions questions, Membership membership, Replication replication, KeyRange range, KeyStore store)
+internal sealed class OwnedKeys(
+    NodeContext node,
+    Questions questions,
+    Membership membership,
+    Replication replication,
+    KeyRange range,
+    KeyStore store
+)
 {
-    /// <summary>How many operations may be under way at one owner. Each waits for round trips between nodes only.</summary>
+    /// <summary>
+    /// How many operations may be under way at one owner. Each waits for round trips between nodes only.
+    /// </summary>
     private const int MaxUnderWay = 16 * 1024;
 
-    /// <summary>How many bytes of texts may be under way at one owner; the links to its holders take twice as much.</summary>
+    /// <summary>
+    /// How many bytes of texts may be under way at one owner; the links to its holders take twice as much.
+    /// </summary>
     private const int MaxBytesUnderWay = 16 * 1024 * 1024;
 
     private readonly Dictionary<EntryName, Queue<Operation>> _busy = [];
@@ -39,7 +50,8 @@ internal sealed class OwnedKeys(NodeContext node, Questions questions, Membershi
     private TimeSpan Memory => node.Options.OperationTimeout * 2;
 
     /// <summary>Whether this node may serve its range at this instant.</summary>
-    public bool MayServe(Operation operation) => operation.Kind == OperationKind.Locate || (operation.Kind.IsWrite() ? membership.MayWrite : membership.MayRead);
+    public bool MayServe(Operation operation) =>
+        operation.Kind == OperationKind.Locate || (operation.Kind.IsWrite() ? membership.MayWrite : membership.MayRead);
 
     /// <summary>Takes an operation on a key of this node.</summary>
     public void Take(Operation operation)
@@ -97,7 +109,9 @@ internal sealed class OwnedKeys(NodeContext node, Questions questions, Membershi
         }
     }
 
-    /// <summary>Begins the operations whose turn has come: at the end of a call, so that many waiting reads do not nest.</summary>
+    /// <summary>
+    /// Begins the operations whose turn has come: at the end of a call, so that many waiting reads do not nest.
+    /// </summary>
     public void GoOn()
     {
         while (_later.TryDequeue(out var next))
@@ -121,10 +135,14 @@ internal sealed class OwnedKeys(NodeContext node, Questions questions, Membershi
         return true;
     }
 
-    /// <summary>Whether nobody else may know a newer state of a key, and everybody knows the one that is known here.</summary>
+    /// <summary>
+    /// Whether nobody else may know a newer state of a key, and everybody knows the one that is known here.
+    /// </summary>
     private bool IsCertain(EntryName name) => range.IsSettled(name.Place) && !_halfSpread.Contains(name);
 
-    /// <summary>What is known of a key. What a classic node handed over has no key; whoever names its place means it.</summary>
+    /// <summary>
+    /// What is known of a key. What a classic node handed over has no key; whoever names its place means it.
+    /// </summary>
     private Entry? Current(EntryName name) => store.Find(name) ?? store.Find(new EntryName(name.Place, null));
 
     /// <summary>The turn of an operation has come: its key is made certain first, if it is not.</summary>
@@ -149,7 +167,9 @@ internal sealed class OwnedKeys(NodeContext node, Questions questions, Membershi
         }
     }
 
-    /// <summary>Asks all who may know more of a key. Silence is no answer: whoever takes the place of a silent node is asked.</summary>
+    /// <summary>
+    /// Asks all who may know more of a key. Silence is no answer: whoever takes the place of a silent node is asked.
+    /// </summary>
     private void Hear(Operation operation, EntryName name, HashSet<NodeRef> heard, Instant until)
     {
         var others = replication.Others();
@@ -169,22 +189,26 @@ internal sealed class OwnedKeys(NodeContext node, Questions questions, Membershi
         var open = others.Count;
         foreach (var other in others)
         {
-            questions.Ask(other, number => new Fetch(number, [name, new EntryName(name.Place, null)]), reply =>
-            {
-                if (reply is Fetched fetched)
+            questions.Ask(
+                other,
+                number => new Fetch(number, [name, new EntryName(name.Place, null)]),
+                reply =>
                 {
-                    heard.Add(other);
-                    foreach (var entry in fetched.Entries)
+                    if (reply is Fetched fetched)
                     {
-                        store.Merge(entry, node.Now);
+                        heard.Add(other);
+                        foreach (var entry in fetched.Entries)
+                        {
+                            store.Merge(entry, node.Now);
+                        }
+                    }
+
+                    if (--open == 0)
+                    {
+                        Hear(operation, name, heard, until);
                     }
                 }
-
-                if (--open == 0)
-                {
-                    Hear(operation, name, heard, until);
-                }
-            });
+            );
         }
     }
 
@@ -226,7 +250,12 @@ internal sealed class OwnedKeys(NodeContext node, Questions questions, Membershi
     private void TellText(Operation operation, EntryName name)
     {
         var text = Current(name)?.Text;
-        OnOutcome(operation, text is null ? OutcomeKind.Absent : OutcomeKind.Done, operation.Kind == OperationKind.Get ? text : null, null);
+        OnOutcome(
+            operation,
+            text is null ? OutcomeKind.Absent : OutcomeKind.Done,
+            operation.Kind == OperationKind.Get ? text : null,
+            null
+        );
     }
 
     private void Write(Operation operation, EntryName name)
@@ -238,7 +267,11 @@ internal sealed class OwnedKeys(NodeContext node, Questions questions, Membershi
         }
         else if (operation.IsRepeat && current is { HasForgotten: true } && range.LastGrowth + Memory > node.Now)
         {
-            Finish(operation, OutcomeKind.Unknown, "the key has changed owners and was written often since: look whether it was done");
+            Finish(
+                operation,
+                OutcomeKind.Unknown,
+                "the key has changed owners and was written often since: look whether it was done"
+            );
         }
         else if (operation.Kind == OperationKind.Save && current is { IsRemoved: false })
         {
@@ -248,29 +281,49 @@ internal sealed class OwnedKeys(NodeContext node, Questions questions, Membershi
         {
             Finish(operation, OutcomeKind.Absent, null);
         }
-        else if (operation.Text is { } text && store.Bytes + Encoding.UTF8.GetByteCount(text) > node.Options.MaxStoreBytes)
+        else if (
+            operation.Text is { } text
+            && store.Bytes + Encoding.UTF8.GetByteCount(text) > node.Options.MaxStoreBytes
+        )
         {
             Finish(operation, OutcomeKind.Refused, $"node {Show(node.Self)} is full: remove keys or add nodes");
         }
         else
         {
             var written = operation.Kind == OperationKind.Remove && current is not null ? current.Name : name;
-            var entry = Entry.After(current, written, operation.Kind == OperationKind.Remove ? null : operation.Text, operation.Stamp, store.Forgotten);
+            var entry = Entry.After(
+                current,
+                written,
+                operation.Kind == OperationKind.Remove ? null : operation.Text,
+                operation.Stamp,
+                store.Forgotten
+            );
             store.Merge(entry, node.Now);
             Spread(operation, entry, () => Finish(operation, OutcomeKind.Done, null), mustFit: true);
         }
     }
 
     /// <summary>Gives an entry to all who are to hold it.</summary>
-    /// <param name="then">Called when all have it; where one has a newer entry the operation begins again instead.</param>
-    /// <param name="mustFit">Whether a full holder ends the operation: not for old entries, or nobody could remove any there.</param>
+    /// <param name="then">
+    /// Called when all have it; where one has a newer entry the operation begins again instead.
+    /// </param>
+    /// <param name="mustFit">
+    /// Whether a full holder ends the operation: not for old entries, or nobody could remove any there.
+    /// </param>
     private void Spread(Operation operation, Entry entry, Action then, bool mustFit)
     {
         _halfSpread.Add(NameOf(operation));
         SpreadOn(operation, entry, [], node.Now + node.Options.OperationTimeout, then, mustFit);
     }
 
-    private void SpreadOn(Operation operation, Entry entry, HashSet<NodeRef> has, Instant until, Action then, bool mustFit)
+    private void SpreadOn(
+        Operation operation,
+        Entry entry,
+        HashSet<NodeRef> has,
+        Instant until,
+        Action then,
+        bool mustFit
+    )
     {
         var missing = replication.Holders();
         missing.RemoveAll(has.Contains);
@@ -291,19 +344,28 @@ internal sealed class OwnedKeys(NodeContext node, Questions questions, Membershi
         var said = new Said();
         foreach (var holder in missing)
         {
-            questions.Ask(holder, number => new Hold(number, [store.ToSend(entry, node.Now)], range.Start), reply =>
-            {
-                if (reply is Held held)
+            questions.Ask(
+                holder,
+                number => new Hold(number, [store.ToSend(entry, node.Now)], range.Start),
+                reply =>
                 {
-                    has.Add(holder);
-                    Note(operation, entry, held, holder, said);
-                }
+                    if (reply is Held held)
+                    {
+                        has.Add(holder);
+                        Note(operation, entry, held, holder, said);
+                    }
 
-                if (--open == 0)
-                {
-                    EndSpreading(operation, said, () => SpreadOn(operation, entry, has, until, then, mustFit), mustFit);
+                    if (--open == 0)
+                    {
+                        EndSpreading(
+                            operation,
+                            said,
+                            () => SpreadOn(operation, entry, has, until, then, mustFit),
+                            mustFit
+                        );
+                    }
                 }
-            });
+            );
         }
     }
 
@@ -326,7 +388,8 @@ internal sealed class OwnedKeys(NodeContext node, Questions questions, Membershi
     {
         if (said.Owner is { } owner)
         {
-            // It owns the key by now, and this node has not heard of it yet: what the client is told is for that one to say.
+            // It owns the key by now, and this node has not heard of it yet: what the client is told is for that one to
+            // say.
             if (EndsAsTooOld(operation, NameOf(operation)))
             {
                 return;
@@ -354,7 +417,8 @@ internal sealed class OwnedKeys(NodeContext node, Questions questions, Membershi
         var name = NameOf(operation);
         if (!range.Owns(operation.Place) || !membership.MayRead)
         {
-            // Somebody else may own it by now, and may have answered others already: it has to know of this before the client does.
+            // Somebody else may own it by now, and may have answered others already: it has to know of this before the
+            // client does.
             Move(operation, name, operation with { IsRepeat = true });
             return;
         }
@@ -368,7 +432,9 @@ internal sealed class OwnedKeys(NodeContext node, Questions questions, Membershi
         OnOutcome(operation, kind, null, problem);
     }
 
-    /// <summary>Ends a write that waited here until its origin gave up: it may be done elsewhere, and that forgotten.</summary>
+    /// <summary>
+    /// Ends a write that waited here until its origin gave up: it may be done elsewhere, and that forgotten.
+    /// </summary>
     private bool EndsAsTooOld(Operation operation, EntryName name)
     {
         if (!_underWay.TryGetValue(operation.Stamp, out var taken) || taken + node.Options.OperationTimeout >= node.Now)

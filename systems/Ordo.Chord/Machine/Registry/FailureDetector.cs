@@ -4,8 +4,9 @@ namespace Ordo.Chord.Machine.Registry;
 
 /// <summary>Decides which nodes of the table are to be asked whether they live, and which ones are dead.</summary>
 /// <remarks>
-/// A node is dead when nobody listens at its address, when it does not answer, or when the process there is another node: one that was
-/// killed and came again with another id. It counts only once it has answered before, or had its time to begin.
+/// A node is dead when nobody listens at its address, when it does not answer, or when the process there is another
+/// node: one that was killed and came again with another id. It counts only once it has answered before, or had its
+/// time to begin.
 /// </remarks>
 internal sealed class FailureDetector(FailureDetectorOptions options)
 {
@@ -33,7 +34,10 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
         }
 
         var before = _watched.Values.ToList();
-        var added = table.Nodes.Where(node => _watched.TryAdd(node.Id, new Watched(node, now))).Select(node => node.Address).ToHashSet();
+        var added = table
+            .Nodes.Where(node => _watched.TryAdd(node.Id, new Watched(node, now)))
+            .Select(node => node.Address)
+            .ToHashSet();
         foreach (var watched in before.Where(watched => added.Contains(watched.Node.Address)))
         {
             // Who registers at the address of another node has probably taken its place.
@@ -45,8 +49,11 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
     public IReadOnlyList<RegisteredNode> TakeDue(Instant now)
     {
         Look(now);
-        var due = _watched.Values.Where(watched => watched.AskedAt is null && watched.NextAt <= now)
-            .OrderBy(watched => watched.NextAt.Microseconds).Take(options.MaxUnderWay - _underWay).ToList();
+        var due = _watched
+            .Values.Where(watched => watched.AskedAt is null && watched.NextAt <= now)
+            .OrderBy(watched => watched.NextAt.Microseconds)
+            .Take(options.MaxUnderWay - _underWay)
+            .ToList();
         foreach (var watched in due)
         {
             watched.AskedAt = now;
@@ -61,7 +68,10 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
     public string? Conclude(RegisteredNode node, ProbeOutcome outcome, Instant now)
     {
         Look(now);
-        if (_watched.GetValueOrDefault(node.Id) is not { AskedAt: { } askedAt } watched || !ReferenceEquals(watched.Node, node))
+        if (
+            _watched.GetValueOrDefault(node.Id) is not { AskedAt: { } askedAt } watched
+            || !ReferenceEquals(watched.Node, node)
+        )
         {
             return null;
         }
@@ -89,7 +99,9 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
         return null;
     }
 
-    /// <summary>An id that the table has at this address has taken it over; any other may be about to begin, and gets some time.</summary>
+    /// <summary>
+    /// An id that the table has at this address has taken it over; any other may be about to begin, and gets some time.
+    /// </summary>
     private string? OnOtherId(Watched watched, int told, Instant now)
     {
         var since = watched.OtherIdSince ?? now;
@@ -108,7 +120,8 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
         return watched.Failures >= options.MaxFailures && MayBeDead(watched, now) ? what : null;
     }
 
-    private bool MayBeDead(Watched watched, Instant now) => watched.HasAnswered || now - watched.Since >= options.FirstAnswerTimeout;
+    private bool MayBeDead(Watched watched, Instant now) =>
+        watched.HasAnswered || now - watched.Since >= options.FirstAnswerTimeout;
 
     private void Look(Instant now)
     {

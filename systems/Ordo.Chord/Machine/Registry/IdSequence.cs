@@ -1,9 +1,11 @@
 namespace Ordo.Chord.Machine.Registry;
 
-/// <summary>The ids that a registry offers to nodes: uniform from 0 to 2^m − 1, the same in every registry (specs/s08 §2).</summary>
+/// <summary>
+/// The ids that a registry offers to nodes: uniform from 0 to 2^m − 1, the same in every registry (specs/s08 §2).
+/// </summary>
 /// <remarks>
-/// An id may come again; whoever gives ids to nodes passes over those that are taken. A number of m + 1 bits is drawn until it fits, which
-/// is how CPython's <c>randint</c> draws below a power of two.
+/// An id may come again; whoever gives ids to nodes passes over those that are taken. A number of m + 1 bits is drawn
+/// until it fits, which is how CPython's <c>randint</c> draws below a power of two.
 /// </remarks>
 internal sealed class IdSequence
 {
@@ -42,8 +44,7 @@ internal sealed class IdSequence
         do
         {
             drawn = Draw() >> (31 - _bits);
-        }
-        while (drawn >= 1u << _bits);
+        } while (drawn >= 1u << _bits);
         return (int)drawn;
     }
 

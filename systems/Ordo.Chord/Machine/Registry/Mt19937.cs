@@ -2,8 +2,8 @@ namespace Ordo.Chord.Machine.Registry;
 
 /// <summary>The Mersenne Twister, from whose numbers the ids of the teaching ring are drawn (specs/s08 §2).</summary>
 /// <remarks>
-/// Its period is 2^19937 − 1 (Matsumoto and Nishimura, "Mersenne Twister: A 623-dimensionally equidistributed uniform pseudo-random
-/// number generator", 1998); it is seeded by an array as in their version of 2002.
+/// Its period is 2^19937 − 1 (Matsumoto and Nishimura, "Mersenne Twister: A 623-dimensionally equidistributed uniform
+/// pseudo-random number generator", 1998); it is seeded by an array as in their version of 2002.
 /// </remarks>
 internal sealed class Mt19937
 {
@@ -74,7 +74,9 @@ internal sealed class Mt19937
     private void Mix(int at, uint factor, uint addend) =>
         _state[at] = unchecked((_state[at] ^ ((_state[at - 1] ^ (_state[at - 1] >> 30)) * factor)) + addend);
 
-    /// <summary>The word after this one; the first takes over the value of the last whenever the seeding comes round.</summary>
+    /// <summary>
+    /// The word after this one; the first takes over the value of the last whenever the seeding comes round.
+    /// </summary>
     private int After(int at)
     {
         if (at < Length - 1)

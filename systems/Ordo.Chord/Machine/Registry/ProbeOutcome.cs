@@ -3,9 +3,7 @@ namespace Ordo.Chord.Machine.Registry;
 /// <summary>What came of asking a node who it is.</summary>
 internal abstract record ProbeOutcome
 {
-    private ProbeOutcome()
-    {
-    }
+    private ProbeOutcome() { }
 
     public sealed record Told(int Id) : ProbeOutcome;
 

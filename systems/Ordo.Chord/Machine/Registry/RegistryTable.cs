@@ -9,18 +9,27 @@ internal sealed record RegisteredNode(int Id, string Address);
 
 /// <summary>All nodes of a ring and who follows whom (specs/s08 §4).</summary>
 /// <remarks>
-/// A table never changes: a node that comes or goes makes another one of the next version, so that anybody may read this one meanwhile. An
-/// address may stand in it several times, since a process that was killed may register again before its end is seen.
+/// A table never changes: a node that comes or goes makes another one of the next version, so that anybody may read
+/// this one meanwhile. An address may stand in it several times, since a process that was killed may register again
+/// before its end is seen.
 /// </remarks>
 internal sealed class RegistryTable
 {
-    /// <summary>The most nodes of one table: each change writes and sends all of it, some 30 bytes a node and 2 MB at most.</summary>
+    /// <summary>
+    /// The most nodes of one table: each change writes and sends all of it, some 30 bytes a node and 2 MB at most.
+    /// </summary>
     public const int MaxNodes = 1 << 16;
 
     private readonly ImmutableList<RegisteredNode> _byAge;
     private readonly ImmutableArray<RegisteredNode> _byId;
 
-    private RegistryTable(int bits, ulong version, long draws, ImmutableList<RegisteredNode> byAge, ImmutableArray<RegisteredNode> byId)
+    private RegistryTable(
+        int bits,
+        ulong version,
+        long draws,
+        ImmutableList<RegisteredNode> byAge,
+        ImmutableArray<RegisteredNode> byId
+    )
     {
         (Bits, Version, Draws) = (bits, version, draws);
         (_byAge, _byId) = (byAge, byId);
@@ -31,7 +40,9 @@ internal sealed class RegistryTable
 
     public ulong Version { get; }
 
-    /// <summary>Where the sequence of ids stands after the last node that came (<see cref="IdSequence.Position"/>).</summary>
+    /// <summary>
+    /// Where the sequence of ids stands after the last node that came (<see cref="IdSequence.Position"/>).
+    /// </summary>
     public long Draws { get; }
 
     /// <summary>The nodes in the order in which they registered.</summary>
@@ -48,7 +59,9 @@ internal sealed class RegistryTable
     }
 
     /// <summary>A table that was written down.</summary>
-    /// <returns>Null when it cannot have been one: ids off the ring or given twice, or more of them than there may be.</returns>
+    /// <returns>
+    /// Null when it cannot have been one: ids off the ring or given twice, or more of them than there may be.
+    /// </returns>
     public static RegistryTable? Restore(int bits, ulong version, long draws, IReadOnlyList<RegisteredNode> nodes)
     {
         if (bits is < 1 or > RingSpace.MaxClassicBits || draws < 0 || nodes.Count > Capacity(bits))
@@ -82,30 +95,42 @@ internal sealed class RegistryTable
         do
         {
             id = ids.Next();
-        }
-        while (Find(id) is not null);
+        } while (Find(id) is not null);
         added = new RegisteredNode(id, address);
-        return new RegistryTable(Bits, Version + 1, ids.Position, _byAge.Add(added), _byId.Insert(IndexAtOrAfter(id), added));
+        return new RegistryTable(
+            Bits,
+            Version + 1,
+            ids.Position,
+            _byAge.Add(added),
+            _byId.Insert(IndexAtOrAfter(id), added)
+        );
     }
 
     /// <summary>The table without a node; null when it has no such node.</summary>
-    public RegistryTable? Without(int id) => Find(id) is { } node
-        ? new RegistryTable(Bits, Version + 1, Draws, _byAge.Remove(node), _byId.RemoveAt(IndexAtOrAfter(id)))
-        : null;
+    public RegistryTable? Without(int id) =>
+        Find(id) is { } node
+            ? new RegistryTable(Bits, Version + 1, Draws, _byAge.Remove(node), _byId.RemoveAt(IndexAtOrAfter(id)))
+            : null;
 
     /// <summary>The node with this id; null when there is none.</summary>
-    public RegisteredNode? Find(int id) => IndexAtOrAfter(id) is var at && at < _byId.Length && _byId[at].Id == id ? _byId[at] : null;
+    public RegisteredNode? Find(int id) =>
+        IndexAtOrAfter(id) is var at && at < _byId.Length && _byId[at].Id == id ? _byId[at] : null;
 
-    /// <summary>The node to which a place belongs: the first at the place, or clockwise from it. The table has a node.</summary>
+    /// <summary>
+    /// The node to which a place belongs: the first at the place, or clockwise from it. The table has a node.
+    /// </summary>
     public RegisteredNode At(int place) => _byId[IndexAtOrAfter(place) % _byId.Length];
 
     /// <summary>The next node clockwise from this one; a lone node follows itself.</summary>
     public RegisteredNode SuccessorOf(RegisteredNode node) => _byId[(IndexAtOrAfter(node.Id) + 1) % _byId.Length];
 
     /// <summary>The next node counter-clockwise from this one; a lone node precedes itself.</summary>
-    public RegisteredNode PredecessorOf(RegisteredNode node) => _byId[(IndexAtOrAfter(node.Id) + _byId.Length - 1) % _byId.Length];
+    public RegisteredNode PredecessorOf(RegisteredNode node) =>
+        _byId[(IndexAtOrAfter(node.Id) + _byId.Length - 1) % _byId.Length];
 
-    /// <summary>The owners of the places 1, 2, 4, … 2^(m−1) after a node, in this order, each once; a lone node has itself.</summary>
+    /// <summary>
+    /// The owners of the places 1, 2, 4, … 2^(m−1) after a node, in this order, each once; a lone node has itself.
+    /// </summary>
     public IReadOnlyList<RegisteredNode> FingersOf(RegisteredNode node)
     {
         var fingers = new List<RegisteredNode>();

@@ -4,8 +4,8 @@ namespace Ordo.Chord.Machine.Registry;
 
 /// <summary>The table as bytes, which are read whole or not at all.</summary>
 /// <remarks>
-/// In this order: magic, version of the format, checksum (CRC-32C) of all that follows, m, the table's version, where the sequence of ids
-/// stands, and the nodes in the order of registration.
+/// In this order: magic, version of the format, checksum (CRC-32C) of all that follows, m, the table's version, where
+/// the sequence of ids stands, and the nodes in the order of registration.
 /// </remarks>
 internal static class RegistryTableCodec
 {
@@ -35,7 +35,9 @@ internal static class RegistryTableCodec
     }
 
     /// <summary>Reads a table.</summary>
-    /// <param name="problem">What is wrong with the bytes, as the rest of a sentence; null when the table is there.</param>
+    /// <param name="problem">
+    /// What is wrong with the bytes, as the rest of a sentence; null when the table is there.
+    /// </param>
     public static RegistryTable? TryDecode(ReadOnlySpan<byte> bytes, out string? problem)
     {
         var reader = new ByteReader(bytes);
@@ -67,6 +69,8 @@ internal static class RegistryTableCodec
             nodes.Add(new RegisteredNode(reader.Count(int.MaxValue), reader.Text()));
         }
 
-        return reader.IsComplete && draws <= long.MaxValue ? RegistryTable.Restore(bits, version, (long)draws, nodes) : null;
+        return reader.IsComplete && draws <= long.MaxValue
+            ? RegistryTable.Restore(bits, version, (long)draws, nodes)
+            : null;
     }
 }

@@ -10,10 +10,10 @@ internal sealed record LookupResult(NodeRef? Owner, IReadOnlyList<NodeRef> Path,
 
 /// <summary>Finds the owner of a place step by step (iterative lookup, Stoica et al. 2001, §4.3).</summary>
 /// <remarks>
-/// Each node asked names nearer ones, until one that lies just before the place tells who is behind it and that one answers. A silent node
-/// is passed over for the next best that is known. What a node far before the place knows of its successors is old: as long as a dead node
-/// stands between the place and the one that would be the owner, the nodes nearer to the place are asked as well, since somebody may have
-/// joined there.
+/// Each node asked names nearer ones, until one that lies just before the place tells who is behind it and that one
+/// answers. A silent node is passed over for the next best that is known. What a node far before the place knows of its
+/// successors is old: as long as a dead node stands between the place and the one that would be the owner, the nodes
+/// nearer to the place are asked as well, since somebody may have joined there.
 /// </remarks>
 internal sealed class Lookup(NodeContext node, Questions questions, RingId target, Action<LookupResult> then)
 {
@@ -50,22 +50,28 @@ internal sealed class Lookup(NodeContext node, Questions questions, RingId targe
     public void StartAt(string address)
     {
         _asked++;
-        questions.AskAnyone(address, number => new AskStep(number, target), (first, reply) =>
-        {
-            if (reply is Step step)
+        questions.AskAnyone(
+            address,
+            number => new AskStep(number, target),
+            (first, reply) =>
             {
-                _known.Add(first);
-                Arrive(first, step);
+                if (reply is Step step)
+                {
+                    _known.Add(first);
+                    Arrive(first, step);
+                }
+                else
+                {
+                    _timeouts++;
+                    End();
+                }
             }
-            else
-            {
-                _timeouts++;
-                End();
-            }
-        });
+        );
     }
 
-    /// <summary>Asks the best node not asked yet: one that may be the owner, else the one nearest before the place.</summary>
+    /// <summary>
+    /// Asks the best node not asked yet: one that may be the owner, else the one nearest before the place.
+    /// </summary>
     private void Next()
     {
         var next = Take(_behind, static (candidate, target) => candidate.Id - target);
@@ -89,21 +95,26 @@ internal sealed class Lookup(NodeContext node, Questions questions, RingId targe
         }
     }
 
-    private bool IsNearerThanAnyBefore(NodeRef candidate) => _nearestBefore is null || target - candidate.Id < target - _nearestBefore.Id;
+    private bool IsNearerThanAnyBefore(NodeRef candidate) =>
+        _nearestBefore is null || target - candidate.Id < target - _nearestBefore.Id;
 
     private void Ask(NodeRef next) =>
-        questions.Ask(next, number => new AskStep(number, target), reply =>
-        {
-            if (reply is Step step)
+        questions.Ask(
+            next,
+            number => new AskStep(number, target),
+            reply =>
             {
-                Arrive(next, step);
+                if (reply is Step step)
+                {
+                    Arrive(next, step);
+                }
+                else
+                {
+                    _timeouts++;
+                    Next();
+                }
             }
-            else
-            {
-                _timeouts++;
-                Next();
-            }
-        });
+        );
 
     private void Arrive(NodeRef at, Step step)
     {

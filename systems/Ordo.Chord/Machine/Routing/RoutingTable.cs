@@ -1,6 +1,8 @@
 namespace Ordo.Chord.Machine.Routing;
 
-/// <summary>The nodes that a node knows, and which of them is nearest to a place; <c>Maintenance</c> keeps it true.</summary>
+/// <summary>
+/// The nodes that a node knows, and which of them is nearest to a place; <c>Maintenance</c> keeps it true.
+/// </summary>
 internal sealed class RoutingTable
 {
     private readonly ChordOptions _options;
@@ -27,12 +29,17 @@ internal sealed class RoutingTable
     /// <summary>The node behind this one; itself when it is alone.</summary>
     public NodeRef Successor => _successors.Count > 0 ? _successors[0] : _self;
 
-    /// <summary>The fingers: that of number i is the first node at 2^i places after this one or behind. Null while it is unknown.</summary>
+    /// <summary>
+    /// The fingers: that of number i is the first node at 2^i places after this one or behind. Null while it is
+    /// unknown.
+    /// </summary>
     public IReadOnlyList<NodeRef?> Fingers => _fingers;
 
     public bool IsAlone => _successors.Count == 0 && Predecessor is null;
 
-    /// <summary>Takes the nodes behind this one, up to the first that does not go on clockwise or comes past this node.</summary>
+    /// <summary>
+    /// Takes the nodes behind this one, up to the first that does not go on clockwise or comes past this node.
+    /// </summary>
     public void SetSuccessors(NodeRef? first, IEnumerable<NodeRef> behind)
     {
         _successors.Clear();
@@ -85,7 +92,9 @@ internal sealed class RoutingTable
         return stood;
     }
 
-    /// <summary>The known nodes between this one and a place, that place included, the nearest to the place first.</summary>
+    /// <summary>
+    /// The known nodes between this one and a place, that place included, the nearest to the place first.
+    /// </summary>
     public void Closest(RingId place, int max, List<NodeRef> into)
     {
         Refresh();
@@ -96,7 +105,9 @@ internal sealed class RoutingTable
         }
     }
 
-    /// <summary>The known node nearest to a place on the way to it, that place included; null when there is none.</summary>
+    /// <summary>
+    /// The known node nearest to a place on the way to it, that place included; null when there is none.
+    /// </summary>
     public NodeRef? ClosestTo(RingId place)
     {
         Refresh();

@@ -5,24 +5,37 @@ using System.Text.Unicode;
 
 namespace Ordo.Transfer.Machine.Classic;
 
-/// <summary>Reads and writes the datagrams of the classic protocol (specs/s04 §2): fields with <c> | </c> between.</summary>
-/// <remarks>What is not exactly such a datagram is none; nothing that comes from the network makes this code throw.</remarks>
+/// <summary>
+/// Reads and writes the datagrams of the classic protocol (specs/s04 §2): fields with <c> | </c> between.
+/// </summary>
+/// <remarks>
+/// What is not exactly such a datagram is none; nothing that comes from the network makes this code throw.
+/// </remarks>
 internal static class ClassicCodec
 {
-    /// <summary>The largest sequence number or size that is read: above every file, and adding to it never overflows.</summary>
+    /// <summary>
+    /// The largest sequence number or size that is read: above every file, and adding to it never overflows.
+    /// </summary>
     public const long MaxNumber = 1_000_000_000_000_000_000;
 
-    /// <summary>The longest datagram that is no data: a start with the longest name and two of the longest numbers.</summary>
+    /// <summary>
+    /// The longest datagram that is no data: a start with the longest name and two of the longest numbers.
+    /// </summary>
     public const int MaxHeader = 512;
 
     /// <summary>The longest acknowledgement: two of the longest numbers.</summary>
     public const int MaxAck = 64;
 
-    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+    private static readonly UTF8Encoding StrictUtf8 = new(
+        encoderShouldEmitUTF8Identifier: false,
+        throwOnInvalidBytes: true
+    );
 
     private static ReadOnlySpan<byte> Delimiter => " | "u8;
 
-    /// <summary>Reads a start: type and number from the left, the size from the right, so that a name may hold the delimiter.</summary>
+    /// <summary>
+    /// Reads a start: type and number from the left, the size from the right, so that a name may hold the delimiter.
+    /// </summary>
     public static bool TryReadStart(ReadOnlySpan<byte> datagram, out ClassicStart start)
     {
         start = null!;
@@ -32,7 +45,11 @@ internal static class ClassicCodec
         }
 
         var cut = rest.LastIndexOf(Delimiter);
-        if (cut < 0 || !TryReadNumber(rest[(cut + Delimiter.Length)..], out var size, out var isMarked) || !Utf8.IsValid(rest[..cut]))
+        if (
+            cut < 0
+            || !TryReadNumber(rest[(cut + Delimiter.Length)..], out var size, out var isMarked)
+            || !Utf8.IsValid(rest[..cut])
+        )
         {
             return false;
         }
@@ -41,8 +58,11 @@ internal static class ClassicCodec
         return true;
     }
 
-    /// <summary>Reads a data message, cut at the first two delimiters only: the bytes of the file may hold more.</summary>
-    public static bool TryReadData(ReadOnlySpan<byte> datagram, out long sequence, out ReadOnlySpan<byte> bytes) => TryReadHead(datagram, (byte)'d', out sequence, out bytes);
+    /// <summary>
+    /// Reads a data message, cut at the first two delimiters only: the bytes of the file may hold more.
+    /// </summary>
+    public static bool TryReadData(ReadOnlySpan<byte> datagram, out long sequence, out ReadOnlySpan<byte> bytes) =>
+        TryReadHead(datagram, (byte)'d', out sequence, out bytes);
 
     public static bool TryReadAck(ReadOnlySpan<byte> datagram, out ClassicAck ack)
     {
@@ -60,7 +80,10 @@ internal static class ClassicCodec
             return isData;
         }
 
-        if (!TryReadNumber(datagram[..cut], out var next, out _) || !TryReadNumber(datagram[(cut + Delimiter.Length)..], out var size, out var isMarked))
+        if (
+            !TryReadNumber(datagram[..cut], out var next, out _)
+            || !TryReadNumber(datagram[(cut + Delimiter.Length)..], out var size, out var isMarked)
+        )
         {
             return false;
         }
@@ -71,12 +94,19 @@ internal static class ClassicCodec
 
     /// <summary>Writes a start.</summary>
     /// <param name="into">At least <see cref="MaxHeader"/> bytes.</param>
-    /// <param name="start">The start; its name has at most <see cref="MaxHeader"/> - <see cref="MaxAck"/> bytes.</param>
+    /// <param name="start">
+    /// The start; its name has at most <see cref="MaxHeader"/> - <see cref="MaxAck"/> bytes.
+    /// </param>
     /// <returns>How many bytes it has.</returns>
     public static int WriteStart(Span<byte> into, ClassicStart start)
     {
         var mark = start.IsMarked ? "0" : "";
-        Utf8.TryWrite(into, CultureInfo.InvariantCulture, $"s | {start.Sequence} | {start.Name} | {mark}{start.TotalSize}", out var length);
+        Utf8.TryWrite(
+            into,
+            CultureInfo.InvariantCulture,
+            $"s | {start.Sequence} | {start.Name} | {mark}{start.TotalSize}",
+            out var length
+        );
         return length;
     }
 
@@ -101,7 +131,12 @@ internal static class ClassicCodec
         return length;
     }
 
-    private static bool TryReadHead(ReadOnlySpan<byte> datagram, byte type, out long sequence, out ReadOnlySpan<byte> rest)
+    private static bool TryReadHead(
+        ReadOnlySpan<byte> datagram,
+        byte type,
+        out long sequence,
+        out ReadOnlySpan<byte> rest
+    )
     {
         rest = default;
         sequence = 0;

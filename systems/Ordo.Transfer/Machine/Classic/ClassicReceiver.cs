@@ -4,10 +4,11 @@ namespace Ordo.Transfer.Machine.Classic;
 
 /// <summary>The receiving half of the classic protocol (specs/s04 §4), for many clients at once.</summary>
 /// <remarks>
-/// There is a session for each address and port. The shell calls <see cref="Receive"/> with each datagram, <see cref="Tick"/> at the
-/// <see cref="Deadline"/>, and tells what became of each file it was to finish. The last message of a file, and the start of an empty one,
-/// is acknowledged once the file stands under its name; every message before once the shell has taken its bytes over. No answer is longer
-/// than what it answers, but for one byte that the acknowledgement of a start may have more: forging addresses gains nothing.
+/// There is a session for each address and port. The shell calls <see cref="Receive"/> with each datagram,
+/// <see cref="Tick"/> at the <see cref="Deadline"/>, and tells what became of each file it was to finish. The last
+/// message of a file, and the start of an empty one, is acknowledged once the file stands under its name; every message
+/// before once the shell has taken its bytes over. No answer is longer than what it answers, but for one byte that the
+/// acknowledgement of a start may have more: forging addresses gains nothing.
 /// </remarks>
 internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicEffects effects)
 {
@@ -17,17 +18,23 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicEf
     /// <summary>How long a finished session still repeats its last acknowledgement (specs/s04 §4).</summary>
     public static readonly TimeSpan FinishedLimit = TimeSpan.FromSeconds(1);
 
-    /// <summary>Two starts at least this far apart, without data between, come from a client that began anew at its old port.</summary>
+    /// <summary>
+    /// Two starts at least this far apart, without data between, come from a client that began anew at its old port.
+    /// </summary>
     /// <remarks>Clients repeat a start after 0.5 s; what the network doubles comes at nearly the same time.</remarks>
     public static readonly TimeSpan RestartGap = TimeSpan.FromSeconds(0.4);
 
-    /// <summary>With too many sessions, one without data gives way after this time: a client that is there is heard sooner.</summary>
+    /// <summary>
+    /// With too many sessions, one without data gives way after this time: a client that is there is heard sooner.
+    /// </summary>
     public static readonly TimeSpan FreshLimit = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<Peer, ClassicSession> _sessions = [];
     private readonly Dictionary<long, ClassicSession> _byId = [];
 
-    /// <summary>When to look at which session: one entry for each that waits for its client, put back when it comes too early.</summary>
+    /// <summary>
+    /// When to look at which session: one entry for each that waits for its client, put back when it comes too early.
+    /// </summary>
     private readonly SortedSet<(long At, long Id)> _deadlines = [];
 
     private long _lastId;
@@ -40,7 +47,9 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicEf
     /// <summary>How many senders another protocol serves: they count against the same limit.</summary>
     public int ServedElsewhere { get; set; }
 
-    /// <summary>How many of them are looked at when their time has come: those whose file is not just being stored.</summary>
+    /// <summary>
+    /// How many of them are looked at when their time has come: those whose file is not just being stored.
+    /// </summary>
     public int Scheduled => _deadlines.Count;
 
     /// <summary>Takes a datagram. What is no message, or too long, is ignored.</summary>
@@ -91,7 +100,9 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicEf
         }
     }
 
-    /// <summary>Forgets this client's session if it has no data yet, without a word: another protocol goes on with it.</summary>
+    /// <summary>
+    /// Forgets this client's session if it has no data yet, without a word: another protocol goes on with it.
+    /// </summary>
     public void HandOver(Peer from)
     {
         if (_sessions.TryGetValue(from, out var session) && session.IsFresh)
@@ -138,7 +149,9 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicEf
         }
     }
 
-    /// <summary>The start of a session came again, from a client that missed the answer, or from one that began anew.</summary>
+    /// <summary>
+    /// The start of a session came again, from a client that missed the answer, or from one that began anew.
+    /// </summary>
     private void TakeStartAgain(Instant now, ClassicSession session)
     {
         if (session.IsAcknowledged && session.IsFresh)
@@ -146,7 +159,11 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicEf
             Touch(now, session);
             AcknowledgeStart(session);
         }
-        else if (session.Stage == SessionStage.Open && session.StartedAgain != Instant.Never && now - session.StartedAgain >= RestartGap)
+        else if (
+            session.Stage == SessionStage.Open
+            && session.StartedAgain != Instant.Never
+            && now - session.StartedAgain >= RestartGap
+        )
         {
             Replace(now, session, session.Start);
         }
@@ -212,7 +229,11 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicEf
     {
         foreach (var session in _sessions.Values)
         {
-            if (session.IsFresh && session.Stage == SessionStage.Open && session.Deadline - now <= SilenceLimit - FreshLimit)
+            if (
+                session.IsFresh
+                && session.Stage == SessionStage.Open
+                && session.Deadline - now <= SilenceLimit - FreshLimit
+            )
             {
                 effects.Drop(session.Id);
                 Remove(session);
@@ -301,7 +322,17 @@ internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicEf
     {
         session.IsAcknowledged = true;
         Span<byte> ack = stackalloc byte[ClassicCodec.MaxAck];
-        effects.Send(session.From, ack[..ClassicCodec.WriteStartAck(ack, session.Start.Sequence + 1, options.BufferSize, session.Start.IsMarked && options.OffersFast)]);
+        effects.Send(
+            session.From,
+            ack[
+                ..ClassicCodec.WriteStartAck(
+                    ack,
+                    session.Start.Sequence + 1,
+                    options.BufferSize,
+                    session.Start.IsMarked && options.OffersFast
+                )
+            ]
+        );
     }
 
     private void Acknowledge(Peer to, long next, int limit = int.MaxValue)

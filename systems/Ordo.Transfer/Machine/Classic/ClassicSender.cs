@@ -11,7 +11,9 @@ internal enum SenderStep
     /// <summary>Send <see cref="ClassicSender.Outstanding"/>.</summary>
     Send,
 
-    /// <summary>Fill the sender's <c>Room</c> with the file's bytes at <c>Acknowledged</c>, then call <c>Filled</c>.</summary>
+    /// <summary>
+    /// Fill the sender's <c>Room</c> with the file's bytes at <c>Acknowledged</c>, then call <c>Filled</c>.
+    /// </summary>
     Read,
 
     /// <summary>Nothing: the server has the whole file.</summary>
@@ -27,10 +29,12 @@ internal enum SenderStep
     PeerIsOrdo,
 }
 
-/// <summary>The sending half of the classic protocol (specs/s04 §3): one message at a time, each acknowledged before the next.</summary>
+/// <summary>
+/// The sending half of the classic protocol (specs/s04 §3): one message at a time, each acknowledged before the next.
+/// </summary>
 /// <remarks>
-/// The shell calls <see cref="Begin"/>, then <see cref="Receive"/> with each datagram and <see cref="Tick"/> at the <see cref="Deadline"/>,
-/// and does what each of them returns.
+/// The shell calls <see cref="Begin"/>, then <see cref="Receive"/> with each datagram and <see cref="Tick"/> at the
+/// <see cref="Deadline"/>, and does what each of them returns.
 /// </remarks>
 internal sealed class ClassicSender
 {
@@ -59,7 +63,9 @@ internal sealed class ClassicSender
 
     /// <summary>Prepares the sending of a file.</summary>
     /// <param name="server">Who gets it; datagrams of others are ignored.</param>
-    /// <param name="name">Its name on the server, at most <c>MaxHeader - MaxAck</c> bytes (<see cref="ClassicCodec"/>).</param>
+    /// <param name="name">
+    /// Its name on the server, at most <c>MaxHeader - MaxAck</c> bytes (<see cref="ClassicCodec"/>).
+    /// </param>
     /// <param name="isMarked">Whether to show that this sender can do more than the classic protocol.</param>
     public ClassicSender(Peer server, string name, long totalSize, bool isMarked)
     {
@@ -85,10 +91,17 @@ internal sealed class ClassicSender
     /// <summary>The next bytes are in <see cref="Room"/>: sends them.</summary>
     public SenderStep Filled(Instant now) => Transmit(now);
 
-    /// <summary>Takes a datagram; all but the acknowledgement of the outstanding message is ignored, and the wait goes on.</summary>
+    /// <summary>
+    /// Takes a datagram; all but the acknowledgement of the outstanding message is ignored, and the wait goes on.
+    /// </summary>
     public SenderStep Receive(Peer from, ReadOnlySpan<byte> datagram)
     {
-        if (from != _server || Deadline == Instant.Forever || !ClassicCodec.TryReadAck(datagram, out var ack) || ack.Next != _sequence + 1)
+        if (
+            from != _server
+            || Deadline == Instant.Forever
+            || !ClassicCodec.TryReadAck(datagram, out var ack)
+            || ack.Next != _sequence + 1
+        )
         {
             return SenderStep.Wait;
         }

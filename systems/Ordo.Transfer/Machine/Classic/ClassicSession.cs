@@ -30,7 +30,9 @@ internal sealed class ClassicSession(long id, Peer from, ClassicStart start)
     /// <summary>When its start came again though data had come; never again since the last data.</summary>
     public Instant StartedAgain { get; set; } = Instant.Never;
 
-    /// <summary>Acknowledges the last message of the client's file before this one, if that was lost; -1 when there was none.</summary>
+    /// <summary>
+    /// Acknowledges the last message of the client's file before this one, if that was lost; -1 when there was none.
+    /// </summary>
     public long NextOfFinished { get; set; } = -1;
 
     /// <summary>Whether nothing but the start has come.</summary>

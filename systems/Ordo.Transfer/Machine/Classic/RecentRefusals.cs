@@ -2,7 +2,9 @@ using Ordo.Machine;
 
 namespace Ordo.Transfer.Machine.Classic;
 
-/// <summary>Which refusals were told just now: a client repeats a start that has no answer, and one word about it is enough.</summary>
+/// <summary>
+/// Which refusals were told just now: a client repeats a start that has no answer, and one word about it is enough.
+/// </summary>
 internal sealed class RecentRefusals
 {
     /// <summary>How many are known: more in this time are somebody's game, and are told again.</summary>

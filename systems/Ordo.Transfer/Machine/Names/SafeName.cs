@@ -5,7 +5,9 @@ namespace Ordo.Transfer.Machine.Names;
 /// <summary>What a stranger may call a file: one component of a path that stays where it is put.</summary>
 internal static class SafeName
 {
-    /// <summary>The longest name: what file systems take (NAME_MAX), less <c>.</c> and a number for when it is taken.</summary>
+    /// <summary>
+    /// The longest name: what file systems take (NAME_MAX), less <c>.</c> and a number for when it is taken.
+    /// </summary>
     public const int MaxBytes = 255 - 5;
 
     /// <summary>How the names of unfinished files end, which no finished file bears.</summary>
@@ -25,19 +27,25 @@ internal static class SafeName
     }
 
     /// <summary>Why a text is no name of a file; null when it is one.</summary>
-    /// <param name="takesHidden">Whether it may begin with a dot: such files change what programs do (<c>.bashrc</c>).</param>
-    public static string? ProblemOf(ReadOnlySpan<char> name, bool takesHidden = false) => name switch
-    {
-        "" => "it is empty",
-        "." or ".." => "it leads to another folder",
-        _ when name.ContainsAny(Separators) => "it has several components",
-        _ when name.ContainsAnyInRange('\0', '\u001f') || name.ContainsAnyInRange('\u007f', '\u009f') => "it has control characters",
-        _ when Encoding.UTF8.GetByteCount(name) > MaxBytes => $"it is longer than {MaxBytes} bytes",
-        _ when name.EndsWith(PartialSuffix, StringComparison.OrdinalIgnoreCase) => $"it ends in {PartialSuffix}, as unfinished files do",
-        _ when HasLoneSurrogate(name) => "it is no UTF-8",
-        ['.', ..] when !takesHidden => "its name begins with a dot, or that of a folder, which only a receiver with --hidden takes",
-        _ => null,
-    };
+    /// <param name="takesHidden">
+    /// Whether it may begin with a dot: such files change what programs do (<c>.bashrc</c>).
+    /// </param>
+    public static string? ProblemOf(ReadOnlySpan<char> name, bool takesHidden = false) =>
+        name switch
+        {
+            "" => "it is empty",
+            "." or ".." => "it leads to another folder",
+            _ when name.ContainsAny(Separators) => "it has several components",
+            _ when name.ContainsAnyInRange('\0', '\u001f') || name.ContainsAnyInRange('\u007f', '\u009f') =>
+                "it has control characters",
+            _ when Encoding.UTF8.GetByteCount(name) > MaxBytes => $"it is longer than {MaxBytes} bytes",
+            _ when name.EndsWith(PartialSuffix, StringComparison.OrdinalIgnoreCase) =>
+                $"it ends in {PartialSuffix}, as unfinished files do",
+            _ when HasLoneSurrogate(name) => "it is no UTF-8",
+            ['.', ..] when !takesHidden =>
+                "its name begins with a dot, or that of a folder, which only a receiver with --hidden takes",
+            _ => null,
+        };
 
     /// <summary>Whether a path begins at a root: that of this system, or a drive.</summary>
     internal static bool IsAbsolute(ReadOnlySpan<char> text) =>

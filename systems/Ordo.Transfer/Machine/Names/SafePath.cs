@@ -1,6 +1,8 @@
 namespace Ordo.Transfer.Machine.Names;
 
-/// <summary>What a stranger may call a file in a folder: a path of a few components that stays below the directory it is put in.</summary>
+/// <summary>
+/// What a stranger may call a file in a folder: a path of a few components that stays below the directory it is put in.
+/// </summary>
 internal static class SafePath
 {
     /// <summary>Components of one path. Trees of sources are some 10 to 20 deep.</summary>
@@ -29,7 +31,10 @@ internal static class SafePath
         else
         {
             components = text.Split(SafeName.Separators.ToCharArray(), MaxDepth + 1);
-            problem = components.Length > MaxDepth ? $"it is deeper than {MaxDepth} folders" : ProblemOf(components, takesHidden);
+            problem =
+                components.Length > MaxDepth
+                    ? $"it is deeper than {MaxDepth} folders"
+                    : ProblemOf(components, takesHidden);
         }
 
         return problem.Length == 0;

@@ -3,7 +3,9 @@ using Ordo.Machine;
 namespace Ordo.Transfer.Machine.Records;
 
 /// <summary>The bytes of a file follow.</summary>
-/// <param name="From">The offset of the first byte: 0, or what the receiver's <see cref="ReplyKind.Go"/> has named.</param>
+/// <param name="From">
+/// The offset of the first byte: 0, or what the receiver's <see cref="ReplyKind.Go"/> has named.
+/// </param>
 internal readonly record struct Beginning(int File, long From)
 {
     public static bool TryRead(ReadOnlySpan<byte> body, out Beginning beginning)

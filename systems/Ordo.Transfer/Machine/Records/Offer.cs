@@ -6,8 +6,12 @@ namespace Ordo.Transfer.Machine.Records;
 /// <summary>A file that could be sent.</summary>
 /// <param name="File">Its place among the files of the session, from 0.</param>
 /// <param name="Path">What it is to be called, components separated by <c>/</c>.</param>
-/// <param name="ModifiedMs">When it was changed last, in milliseconds since 1970; with path and size it tells files apart.</param>
-/// <param name="Digest">The SHA-256 of all of it, if an earlier session sent it all without hearing what became of it; else empty.</param>
+/// <param name="ModifiedMs">
+/// When it was changed last, in milliseconds since 1970; with path and size it tells files apart.
+/// </param>
+/// <param name="Digest">
+/// The SHA-256 of all of it, if an earlier session sent it all without hearing what became of it; else empty.
+/// </param>
 internal sealed record Offer(int File, string Path, long Size, long ModifiedMs, ReadOnlyMemory<byte> Digest = default)
 {
     /// <summary>The bytes of a digest.</summary>
@@ -33,8 +37,19 @@ internal sealed record Offer(int File, string Path, long Size, long ModifiedMs, 
     public static Offer? TryRead(ReadOnlySpan<byte> body)
     {
         var reader = new ByteReader(body);
-        var offer = new Offer(reader.Count(MaxFiles), reader.Text(), (long)reader.Var(), reader.Signed(), reader.Blob().ToArray());
-        return reader.IsComplete && offer is { Size: >= 0, Digest.Length: 0 or DigestSize } && Encoding.UTF8.GetByteCount(offer.Path) <= MaxPath ? offer : null;
+        var offer = new Offer(
+            reader.Count(MaxFiles),
+            reader.Text(),
+            (long)reader.Var(),
+            reader.Signed(),
+            reader.Blob().ToArray()
+        );
+        return
+            reader.IsComplete
+            && offer is { Size: >= 0, Digest.Length: 0 or DigestSize }
+            && Encoding.UTF8.GetByteCount(offer.Path) <= MaxPath
+            ? offer
+            : null;
     }
 
     public void Write(ByteWriter writer)

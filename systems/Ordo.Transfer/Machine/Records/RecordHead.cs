@@ -7,7 +7,9 @@ namespace Ordo.Transfer.Machine.Records;
 internal enum RecordKind : byte
 {
     /// <summary>A file that could be sent (<see cref="Offer"/>).</summary>
-    /// <remarks>Its <see cref="ReplyKind"/> is Go when it can be resumed, Go or Stored when it has a digest, or Refused.</remarks>
+    /// <remarks>
+    /// Its <see cref="ReplyKind"/> is Go when it can be resumed, Go or Stored when it has a digest, or Refused.
+    /// </remarks>
     Offer = 1,
 
     /// <summary>The file whose bytes follow, and from which offset (<see cref="Beginning"/>).</summary>
@@ -43,7 +45,8 @@ internal readonly record struct RecordHead(RecordKind Kind, int Length)
     {
         var length = BinaryPrimitives.ReadUInt32LittleEndian(bytes[1..]);
         head = new RecordHead((RecordKind)bytes[0], (int)Math.Min(length, int.MaxValue));
-        return head.Kind is >= RecordKind.Offer and <= RecordKind.Finish && length <= (head.Kind == RecordKind.Content ? MaxContent : MaxBody);
+        return head.Kind is >= RecordKind.Offer and <= RecordKind.Finish
+            && length <= (head.Kind == RecordKind.Content ? MaxContent : MaxBody);
     }
 
     public void Write(Span<byte> bytes)

@@ -4,12 +4,13 @@ namespace Ordo.Transfer.Machine.Stream;
 
 /// <summary>How much may be on the way, and how fast it may leave, by the congestion control BBR.</summary>
 /// <remarks>
-/// It measures the rate at which data arrives and the shortest round trip, and keeps about their product on the way, so that random losses
-/// do not slow it down and no queue is filled for long (Cardwell et al., "BBR: Congestion-Based Congestion Control", ACM Queue 2016;
-/// draft-cardwell-iccrg-bbr-congestion-control-00). The cycle of eight phases lets flows that share a link come to equal parts. The pause
-/// that looks for a shorter round trip keeps half of the product on the way (draft-ietf-ccwg-bbr, ProbeRTTCwndGain). Other than BBR as
-/// published, the probing phase makes up for losses: a path that loses a fifth at random would look full at any rate, since a quarter more
-/// sent is then no more delivered. The other phases do not, so that a queue that overflows still empties.
+/// It measures the rate at which data arrives and the shortest round trip, and keeps about their product on the way, so
+/// that random losses do not slow it down and no queue is filled for long (Cardwell et al., "BBR: Congestion-Based
+/// Congestion Control", ACM Queue 2016; draft-cardwell-iccrg-bbr-congestion-control-00). The cycle of eight phases lets
+/// flows that share a link come to equal parts. The pause that looks for a shorter round trip keeps half of the product
+/// on the way (draft-ietf-ccwg-bbr, ProbeRTTCwndGain). Other than BBR as published, the probing phase makes up for
+/// losses: a path that loses a fifth at random would look full at any rate, since a quarter more sent is then no more
+/// delivered. The other phases do not, so that a queue that overflows still empties.
 /// </remarks>
 internal sealed class Bbr
 {
@@ -86,8 +87,17 @@ internal sealed class Bbr
     /// <summary>How many bytes may be on the way.</summary>
     public long Window { get; private set; }
 
-    /// <summary>In bytes per microsecond, at first no less than the initial window in a round trip; 0 while nothing is known.</summary>
-    public double PacingRate => PacingMargin * _pacingGain * (_phase == Phase.Startup && MinRttUs > 0 ? Math.Max(_rates.Value, InitialPackets * (double)_packet / MinRttUs) : _rates.Value);
+    /// <summary>
+    /// In bytes per microsecond, at first no less than the initial window in a round trip; 0 while nothing is known.
+    /// </summary>
+    public double PacingRate =>
+        PacingMargin
+        * _pacingGain
+        * (
+            _phase == Phase.Startup && MinRttUs > 0
+                ? Math.Max(_rates.Value, InitialPackets * (double)_packet / MinRttUs)
+                : _rates.Value
+        );
 
     /// <summary>The rate of the path, in bytes per microsecond.</summary>
     public double Rate => _rates.Value;
@@ -123,7 +133,9 @@ internal sealed class Bbr
         }
     }
 
-    /// <summary>Counts what is acknowledged at once beyond the rate: without room for it the window would stand still between.</summary>
+    /// <summary>
+    /// Counts what is acknowledged at once beyond the rate: without room for it the window would stand still between.
+    /// </summary>
     private void CountExtra(long acked, Instant now)
     {
         var expected = (long)(_rates.Value * (now.Microseconds - _epochStart.Microseconds));
@@ -136,7 +148,9 @@ internal sealed class Bbr
         _extraAcked.Add(_round, Math.Min(_epochAcked - expected, Window));
     }
 
-    /// <summary>Counts the losses of the phases that send no more than is delivered: those are the path's, and no queue's.</summary>
+    /// <summary>
+    /// Counts the losses of the phases that send no more than is delivered: those are the path's, and no queue's.
+    /// </summary>
     private void CountLoss(in RateSample sample)
     {
         if (_phase == Phase.ProbeRate && _pacingGain <= 1)
@@ -209,7 +223,9 @@ internal sealed class Bbr
         }
     }
 
-    /// <summary>Follows the shortest round trip, and looks for it again when queues may have hidden it for long.</summary>
+    /// <summary>
+    /// Follows the shortest round trip, and looks for it again when queues may have hidden it for long.
+    /// </summary>
     private void FollowMinRtt(long rttUs, long inFlight, Instant now)
     {
         var isOld = now - _minRttAt > MinRttLife;
@@ -239,7 +255,9 @@ internal sealed class Bbr
 
     private void SetWindow(in RateSample sample)
     {
-        var target = (long)(_phase == Phase.ProbeRtt ? ProbeRttWindow : Product(_windowGain) + (3 * Quantum) + _extraAcked.Value);
+        var target = (long)(
+            _phase == Phase.ProbeRtt ? ProbeRttWindow : Product(_windowGain) + (3 * Quantum) + _extraAcked.Value
+        );
         if (_phase is Phase.Startup or Phase.Drain)
         {
             Window = Window < target || sample.Delivered < InitialPackets * _packet ? Window + sample.Acked : Window;
@@ -256,5 +274,6 @@ internal sealed class Bbr
 
     private double Product(double gain) => gain * _rates.Value * MinRttUs;
 
-    private void Enter(Phase phase, double pacingGain, double windowGain) => (_phase, _pacingGain, _windowGain) = (phase, pacingGain, windowGain);
+    private void Enter(Phase phase, double pacingGain, double windowGain) =>
+        (_phase, _pacingGain, _windowGain) = (phase, pacingGain, windowGain);
 }

@@ -6,17 +6,22 @@ namespace Ordo.Transfer.Machine.Stream;
 
 /// <summary>The receiving end of a stream, as a machine: which pieces are new, and what is acknowledged when.</summary>
 /// <remarks>
-/// It holds no bytes of the stream. Replies to the sender travel on its acknowledgements until the sender says that it has taken them.
+/// It holds no bytes of the stream. Replies to the sender travel on its acknowledgements until the sender says that it
+/// has taken them.
 /// </remarks>
 internal sealed class StreamReceiver
 {
     /// <summary>An acknowledgement goes out after this many packets, also when more are coming.</summary>
     private const int AckEvery = 16;
 
-    /// <summary>Gaps of the stream that are remembered: each lost packet makes one, and no more packets are on the way.</summary>
+    /// <summary>
+    /// Gaps of the stream that are remembered: each lost packet makes one, and no more packets are on the way.
+    /// </summary>
     private const int MaxGaps = PacketNumbers.Capacity;
 
-    /// <summary>The bits and replies of one acknowledgement: with the rest, 1 232 bytes pass every link (RFC 8200, §5).</summary>
+    /// <summary>
+    /// The bits and replies of one acknowledgement: with the rest, 1 232 bytes pass every link (RFC 8200, §5).
+    /// </summary>
     private const int MaxBody = 1_100;
 
     /// <summary>Replies go out together as long as they leave room for bits.</summary>
@@ -64,12 +69,18 @@ internal sealed class StreamReceiver
     public Instant Deadline => Instant.Min(_ackAt, _replyAt);
 
     /// <summary>Takes in a packet.</summary>
-    /// <param name="known">How many of its first bytes are there already; their room may belong to others by now.</param>
+    /// <param name="known">
+    /// How many of its first bytes are there already; their room may belong to others by now.
+    /// </param>
     /// <returns>Whether the rest of the piece is to be put at its place.</returns>
     public bool Receive(long number, in DataFrame frame, int size, Instant now, out int known)
     {
         known = (int)Math.Clamp(Contiguous - frame.Offset, 0, size);
-        if (number >= Math.Max(_floor, frame.Floor) + PacketNumbers.Usable || frame.Floor > number || frame.Offset + size > Taken + _window)
+        if (
+            number >= Math.Max(_floor, frame.Floor) + PacketNumbers.Usable
+            || frame.Floor > number
+            || frame.Offset + size > Taken + _window
+        )
         {
             return false;
         }

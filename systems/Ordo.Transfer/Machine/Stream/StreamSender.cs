@@ -4,13 +4,23 @@ using Ordo.Transfer.Machine.Wire;
 
 namespace Ordo.Transfer.Machine.Stream;
 
-/// <summary>A packet that was sent, and what had been delivered then (draft-cheng-iccrg-delivery-rate-estimation, §3.1).</summary>
+/// <summary>
+/// A packet that was sent, and what had been delivered then (draft-cheng-iccrg-delivery-rate-estimation, §3.1).
+/// </summary>
 /// <param name="Offset">The place of its piece in the stream.</param>
 /// <param name="Size">The bytes of the piece; 0 for a packet without.</param>
 /// <param name="DeliveredAt">When the last of them was acknowledged.</param>
 /// <param name="FirstSentAt">When the newest packet that had been acknowledged by then was sent.</param>
 /// <param name="IsAppLimited">Whether the sender had too little to send then.</param>
-internal readonly record struct SentPacket(long Offset, int Size, Instant SentAt, long Delivered, Instant DeliveredAt, Instant FirstSentAt, bool IsAppLimited);
+internal readonly record struct SentPacket(
+    long Offset,
+    int Size,
+    Instant SentAt,
+    long Delivered,
+    Instant DeliveredAt,
+    Instant FirstSentAt,
+    bool IsAppLimited
+);
 
 /// <summary>A packet to be sent now.</summary>
 /// <param name="Number">Its number, which no other packet has: what is sent again is a new packet.</param>
@@ -21,12 +31,15 @@ internal readonly record struct Segment(long Number, long Floor, long Offset, in
 
 /// <summary>The sending end of a stream, as a machine: which piece leaves when, and which leaves again.</summary>
 /// <remarks>
-/// It holds no bytes, only places in the stream. Each packet has a number of its own, so that an acknowledgement never leaves open which
-/// copy of a piece it means (as in QUIC, RFC 9000, §12.3); losses are found by time, as in RACK (RFC 8985).
+/// It holds no bytes, only places in the stream. Each packet has a number of its own, so that an acknowledgement never
+/// leaves open which copy of a piece it means (as in QUIC, RFC 9000, §12.3); losses are found by time, as in RACK (RFC
+/// 8985).
 /// </remarks>
 internal sealed class StreamSender
 {
-    /// <summary>How many packets taken for lost stay in the window: a late acknowledgement shows how much the path reorders.</summary>
+    /// <summary>
+    /// How many packets taken for lost stay in the window: a late acknowledgement shows how much the path reorders.
+    /// </summary>
     private const int LostMemory = 2048;
 
     /// <summary>Each unanswered probe doubles the wait for the next, this often at most.</summary>
@@ -34,10 +47,14 @@ internal sealed class StreamSender
 
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>How often to ask for news when nothing is on the way: an acknowledgement that gave more room may be lost.</summary>
+    /// <summary>
+    /// How often to ask for news when nothing is on the way: an acknowledgement that gave more room may be lost.
+    /// </summary>
     private static readonly TimeSpan AskInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How far what leaves may fall behind its pace and still catch up: timers and threads wake up late.</summary>
+    /// <summary>
+    /// How far what leaves may fall behind its pace and still catch up: timers and threads wake up late.
+    /// </summary>
     private static readonly TimeSpan CatchUp = TimeSpan.FromMilliseconds(2);
 
     private readonly SentPacket[] _packets = new SentPacket[PacketNumbers.Capacity];
@@ -95,7 +112,9 @@ internal sealed class StreamSender
     /// <summary>The congestion control, for those who watch.</summary>
     public Bbr Congestion => _congestion;
 
-    /// <summary>When <see cref="Tick"/> or <see cref="TryNext"/> has something to do, if nothing else happens before.</summary>
+    /// <summary>
+    /// When <see cref="Tick"/> or <see cref="TryNext"/> has something to do, if nothing else happens before.
+    /// </summary>
     public Instant Deadline
     {
         get
@@ -105,8 +124,13 @@ internal sealed class StreamSender
         }
     }
 
-    /// <summary>When to end a silence: what is on the way is not answered, or nothing is on the way and nothing can leave.</summary>
-    private Instant TimerAt => _inFlight > 0 ? _timeoutAt : HasWork && HasNumber ? Instant.Forever : _askAt;
+    /// <summary>
+    /// When to end a silence: what is on the way is not answered, or nothing is on the way and nothing can leave.
+    /// </summary>
+    private Instant TimerAt =>
+        _inFlight > 0 ? _timeoutAt
+        : HasWork && HasNumber ? Instant.Forever
+        : _askAt;
 
     private bool HasNumber => _next - _floor < PacketNumbers.Usable;
 
@@ -300,12 +324,20 @@ internal sealed class StreamSender
         _delivery.Acknowledge(packet, now);
     }
 
-    /// <summary>Takes packets for lost that were sent before one that has arrived, and have had the time to arrive themselves.</summary>
+    /// <summary>
+    /// Takes packets for lost that were sent before one that has arrived, and have had the time to arrive themselves.
+    /// </summary>
     private void FindLost(Instant now)
     {
         _lossAt = Instant.Forever;
-        var wait = TimeSpan.FromMicroseconds(Math.Max(_roundTrip.SmoothedUs, _roundTrip.LatestUs) + Math.Max(_reorderUs, _congestion.MinRttUs / 4));
-        for (var number = _firstOnTheWay; (number = _onTheWay.First(number, _largestAcknowledged)) < _largestAcknowledged; number++)
+        var wait = TimeSpan.FromMicroseconds(
+            Math.Max(_roundTrip.SmoothedUs, _roundTrip.LatestUs) + Math.Max(_reorderUs, _congestion.MinRttUs / 4)
+        );
+        for (
+            var number = _firstOnTheWay;
+            (number = _onTheWay.First(number, _largestAcknowledged)) < _largestAcknowledged;
+            number++
+        )
         {
             var packet = _packets[number % PacketNumbers.Capacity];
             if (packet.SentAt + wait > now)
@@ -332,7 +364,9 @@ internal sealed class StreamSender
         }
     }
 
-    /// <summary>Nothing was heard for long: the oldest piece leaves again, and its answer tells of all others.</summary>
+    /// <summary>
+    /// Nothing was heard for long: the oldest piece leaves again, and its answer tells of all others.
+    /// </summary>
     private void SendOldestAgain()
     {
         var oldest = _onTheWay.First(_firstOnTheWay, _next);
@@ -342,7 +376,9 @@ internal sealed class StreamSender
         }
     }
 
-    /// <summary>Begins the window anew when all its numbers are used and nothing is heard: nothing could leave otherwise.</summary>
+    /// <summary>
+    /// Begins the window anew when all its numbers are used and nothing is heard: nothing could leave otherwise.
+    /// </summary>
     private void LoseAll()
     {
         for (var number = _firstOnTheWay; (number = _onTheWay.First(number, _next)) < _next; number++)
@@ -357,7 +393,10 @@ internal sealed class StreamSender
     private void MoveFloor()
     {
         _firstOnTheWay = _onTheWay.First(_firstOnTheWay, _next);
-        var floor = Math.Min(_firstOnTheWay, Math.Max(_unacknowledged.First(_floor, _next), _firstOnTheWay - LostMemory));
+        var floor = Math.Min(
+            _firstOnTheWay,
+            Math.Max(_unacknowledged.First(_floor, _next), _firstOnTheWay - LostMemory)
+        );
         _unacknowledged.RemoveRange(_floor, floor);
         _floor = floor;
     }

@@ -3,7 +3,9 @@ using Ordo.Machine;
 
 namespace Ordo.Transfer.Machine.Wire;
 
-/// <summary>What the receiver says of the stream: which packets came, how far the stream is whole, how far it may go.</summary>
+/// <summary>
+/// What the receiver says of the stream: which packets came, how far the stream is whole, how far it may go.
+/// </summary>
 internal ref struct AckFrame
 {
     /// <summary>The highest packet number that has arrived.</summary>
@@ -21,7 +23,9 @@ internal ref struct AckFrame
     /// <summary>The packet number of the first bit, a multiple of <see cref="PacketNumbers.WordBits"/>.</summary>
     public long Base { get; set; }
 
-    /// <summary>One bit for each packet from <see cref="Base"/>, 1 if it has arrived; whole words of 8 bytes, little-endian.</summary>
+    /// <summary>
+    /// One bit for each packet from <see cref="Base"/>, 1 if it has arrived; whole words of 8 bytes, little-endian.
+    /// </summary>
     public ReadOnlySpan<byte> Arrived { get; set; }
 
     /// <summary>The place of the first of <see cref="Replies"/> among all replies.</summary>
@@ -32,7 +36,8 @@ internal ref struct AckFrame
 
     /// <summary>The bits of 64 packets.</summary>
     /// <param name="index">Which word of <see cref="Arrived"/>, from 0.</param>
-    public readonly ulong Word(int index) => BinaryPrimitives.ReadUInt64LittleEndian(Arrived[(index * sizeof(ulong))..]);
+    public readonly ulong Word(int index) =>
+        BinaryPrimitives.ReadUInt64LittleEndian(Arrived[(index * sizeof(ulong))..]);
 
     /// <summary>Reads a frame from a whole payload.</summary>
     /// <returns>False when it is none.</returns>
@@ -66,5 +71,12 @@ internal ref struct AckFrame
         writer.Raw(Replies);
     }
 
-    private readonly bool IsSane => Largest >= 0 && DelayUs >= 0 && Contiguous >= 0 && Credit >= Contiguous && Base >= 0 && Base % PacketNumbers.WordBits == 0 && FirstReply >= 0;
+    private readonly bool IsSane =>
+        Largest >= 0
+        && DelayUs >= 0
+        && Contiguous >= 0
+        && Credit >= Contiguous
+        && Base >= 0
+        && Base % PacketNumbers.WordBits == 0
+        && FirstReply >= 0;
 }

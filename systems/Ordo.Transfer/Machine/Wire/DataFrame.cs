@@ -2,7 +2,9 @@ using Ordo.Machine;
 
 namespace Ordo.Transfer.Machine.Wire;
 
-/// <summary>A piece of the stream; an empty one only asks for an acknowledgement, or tells what the sender has taken.</summary>
+/// <summary>
+/// A piece of the stream; an empty one only asks for an acknowledgement, or tells what the sender has taken.
+/// </summary>
 /// <param name="Floor">The receiver may forget packets below this number.</param>
 /// <param name="RepliesTaken">How many replies the sender has taken.</param>
 /// <param name="WantsAck">Whether the receiver is to answer at once, since the sender waits.</param>
@@ -20,7 +22,11 @@ internal readonly record struct DataFrame(long Floor, long RepliesTaken, bool Wa
         var wantsAck = reader.Bool();
         frame = new DataFrame((long)reader.Var(), (long)reader.Var(), wantsAck, (long)reader.Var());
         piece = reader.Raw(reader.Remaining);
-        return !reader.Failed && frame.Floor >= 0 && frame.RepliesTaken >= 0 && frame.Offset >= 0 && frame.Offset <= long.MaxValue - piece.Length;
+        return !reader.Failed
+            && frame.Floor >= 0
+            && frame.RepliesTaken >= 0
+            && frame.Offset >= 0
+            && frame.Offset <= long.MaxValue - piece.Length;
     }
 
     /// <summary>Writes the head; the piece goes behind it.</summary>

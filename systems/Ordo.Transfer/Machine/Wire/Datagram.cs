@@ -30,8 +30,8 @@ internal enum DatagramKind : byte
 
 /// <summary>The head of every datagram of the fast mode.</summary>
 /// <remarks>
-/// It is little-endian: kind (1 byte), CRC-32C of everything else (4), session (8), packet number (8). UDP's own checksum misses one
-/// damaged datagram in 65 536 and may be absent.
+/// It is little-endian: kind (1 byte), CRC-32C of everything else (4), session (8), packet number (8). UDP's own
+/// checksum misses one damaged datagram in 65 536 and may be absent.
 /// </remarks>
 /// <param name="Session">Which session it belongs to; 0 before there is one.</param>
 internal readonly record struct Datagram(DatagramKind Kind, ulong Session, ulong Number)
@@ -44,19 +44,28 @@ internal readonly record struct Datagram(DatagramKind Kind, ulong Session, ulong
     private const int NumberAt = 13;
 
     /// <summary>Whether these bytes could be one: everything that begins otherwise is the classic protocol's.</summary>
-    public static bool IsFast(ReadOnlySpan<byte> datagram) => datagram is [>= (byte)DatagramKind.Hello and <= (byte)DatagramKind.Farewell, ..];
+    public static bool IsFast(ReadOnlySpan<byte> datagram) =>
+        datagram is [>= (byte)DatagramKind.Hello and <= (byte)DatagramKind.Farewell, ..];
 
     /// <summary>Reads the head.</summary>
     /// <returns>False when it is none, or the datagram was damaged.</returns>
     public static bool TryRead(ReadOnlySpan<byte> datagram, out Datagram head)
     {
         head = default;
-        if (datagram.Length < HeadSize || !IsFast(datagram) || BinaryPrimitives.ReadUInt32LittleEndian(datagram[CrcAt..]) != Crc(datagram))
+        if (
+            datagram.Length < HeadSize
+            || !IsFast(datagram)
+            || BinaryPrimitives.ReadUInt32LittleEndian(datagram[CrcAt..]) != Crc(datagram)
+        )
         {
             return false;
         }
 
-        head = new Datagram((DatagramKind)datagram[0], BinaryPrimitives.ReadUInt64LittleEndian(datagram[SessionAt..]), BinaryPrimitives.ReadUInt64LittleEndian(datagram[NumberAt..]));
+        head = new Datagram(
+            (DatagramKind)datagram[0],
+            BinaryPrimitives.ReadUInt64LittleEndian(datagram[SessionAt..]),
+            BinaryPrimitives.ReadUInt64LittleEndian(datagram[NumberAt..])
+        );
         return true;
     }
 
@@ -69,10 +78,12 @@ internal readonly record struct Datagram(DatagramKind Kind, ulong Session, ulong
     }
 
     /// <summary>Completes a datagram, when everything else is written.</summary>
-    public static void Finish(Span<byte> datagram) => BinaryPrimitives.WriteUInt32LittleEndian(datagram[CrcAt..], Crc(datagram));
+    public static void Finish(Span<byte> datagram) =>
+        BinaryPrimitives.WriteUInt32LittleEndian(datagram[CrcAt..], Crc(datagram));
 
     /// <summary>Sets the checksum of a copy to 0, for those who sign a head before it is complete.</summary>
     public static void ClearCrc(Span<byte> head) => head[CrcAt..SessionAt].Clear();
 
-    private static uint Crc(ReadOnlySpan<byte> datagram) => Crc32C.Of(datagram[SessionAt..], Crc32C.Of(datagram[..CrcAt]));
+    private static uint Crc(ReadOnlySpan<byte> datagram) =>
+        Crc32C.Of(datagram[SessionAt..], Crc32C.Of(datagram[..CrcAt]));
 }

@@ -2,8 +2,9 @@ namespace Ordo.Transfer.Machine.Wire;
 
 /// <summary>A sender asks for a session.</summary>
 /// <remarks>
-/// It has a nonce, one byte of flags, and a body (sealed when there is a key) that is the version of the protocol and zeros. It is padded
-/// to the size of datagram that it tries: the answer shows that this size passes, and is always shorter than what was asked.
+/// It has a nonce, one byte of flags, and a body (sealed when there is a key) that is the version of the protocol and
+/// zeros. It is padded to the size of datagram that it tries: the answer shows that this size passes, and is always
+/// shorter than what was asked.
 /// </remarks>
 /// <param name="Nonce">The sender's part of the session's nonces; the same in all its tries.</param>
 internal readonly record struct Hello(Nonce Nonce, bool IsKeyed)

@@ -2,16 +2,22 @@ using System.Numerics;
 
 namespace Ordo.Transfer.Machine.Wire;
 
-/// <summary>A set of packet numbers within a moving window, one bit for each: what is on the way, what has arrived.</summary>
+/// <summary>
+/// A set of packet numbers within a moving window, one bit for each: what is on the way, what has arrived.
+/// </summary>
 internal sealed class PacketNumbers
 {
-    /// <summary>The numbers of a window: 12 MB in datagrams of 1 472 bytes, which is 120 MB/s at a round trip of 100 ms.</summary>
+    /// <summary>
+    /// The numbers of a window: 12 MB in datagrams of 1 472 bytes, which is 120 MB/s at a round trip of 100 ms.
+    /// </summary>
     /// <remarks>An acknowledgement has a bit for each, 1 KB at most, and fits in the smallest datagram.</remarks>
     public const int Capacity = 8192;
 
     public const int WordBits = 64;
 
-    /// <summary>How many numbers there may be from the first to the last: then no word holds bits of both ends of the window.</summary>
+    /// <summary>
+    /// How many numbers there may be from the first to the last: then no word holds bits of both ends of the window.
+    /// </summary>
     public const int Usable = Capacity - WordBits;
 
     private const int Words = Capacity / WordBits;
@@ -31,7 +37,7 @@ internal sealed class PacketNumbers
     /// <summary>Takes all numbers out from <paramref name="from"/> to before <paramref name="to"/>.</summary>
     public void RemoveRange(long from, long to)
     {
-        for (var number = from; number < to;)
+        for (var number = from; number < to; )
         {
             var count = (int)Math.Min(WordBits - (number % WordBits), to - number);
             var mask = count == WordBits ? ulong.MaxValue : (1UL << count) - 1;
@@ -40,7 +46,9 @@ internal sealed class PacketNumbers
         }
     }
 
-    /// <summary>The first number of the set from <paramref name="from"/> on; <paramref name="to"/> when none is before that.</summary>
+    /// <summary>
+    /// The first number of the set from <paramref name="from"/> on; <paramref name="to"/> when none is before that.
+    /// </summary>
     public long First(long from, long to)
     {
         while (from < to)

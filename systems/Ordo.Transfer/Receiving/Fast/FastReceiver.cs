@@ -10,7 +10,8 @@ namespace Ordo.Transfer.Receiving.Fast;
 
 /// <summary>All sessions of the fast mode on one port.</summary>
 /// <remarks>
-/// Addresses can be forged: until a sender has shown that he hears the answers, he gets no more bytes than came in his name.
+/// Addresses can be forged: until a sender has shown that he hears the answers, he gets no more bytes than came in his
+/// name.
 /// </remarks>
 internal sealed class FastReceiver : IDisposable
 {
@@ -19,7 +20,9 @@ internal sealed class FastReceiver : IDisposable
 
     private static readonly TimeSpan Linger = TimeSpan.FromSeconds(5);
 
-    /// <summary>How often to look whether the threads of ended sessions have ended, too: their memory is free for others then.</summary>
+    /// <summary>
+    /// How often to look whether the threads of ended sessions have ended, too: their memory is free for others then.
+    /// </summary>
     private static readonly TimeSpan ReleaseInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly UdpPort _port;
@@ -43,7 +46,6 @@ internal sealed class FastReceiver : IDisposable
 
     /// <summary>How many senders are served; those who have only greeted do not count.</summary>
     public int Served => _sessions.Count;
-
 
     /// <summary>The memory that no session has.</summary>
     public long MemoryLeft { get; private set; }
@@ -78,7 +80,10 @@ internal sealed class FastReceiver : IDisposable
             case DatagramKind.Data:
                 TakeData(now, from, datagram, head);
                 return false;
-            case DatagramKind.Farewell when _sessions.TryGetValue(head.Session, out var leaving) && leaving.Start.From == from && leaving.IsFarewell(datagram, head, _room):
+            case DatagramKind.Farewell
+                when _sessions.TryGetValue(head.Session, out var leaving)
+                    && leaving.Start.From == from
+                    && leaving.IsFarewell(datagram, head, _room):
                 End(leaving, isSilent: false);
                 return false;
             default:
@@ -128,7 +133,9 @@ internal sealed class FastReceiver : IDisposable
             return false;
         }
 
-        var start = _byGreeting.TryGetValue((from, hello.Nonce), out var session) ? session.Start : _greeted.Find(from, hello.Nonce);
+        var start = _byGreeting.TryGetValue((from, hello.Nonce), out var session)
+            ? session.Start
+            : _greeted.Find(from, hello.Nonce);
         if (start is null)
         {
             if (Check(datagram, head, hello) is { } refusal)
@@ -205,10 +212,14 @@ internal sealed class FastReceiver : IDisposable
         }
     }
 
-    /// <summary>Whether a session may begin in earnest: many may have been greeted before the first of them took its memory.</summary>
+    /// <summary>
+    /// Whether a session may begin in earnest: many may have been greeted before the first of them took its memory.
+    /// </summary>
     private bool HasRoomFor(FastSessionStart start) => !IsFull && start.Window <= MemoryLeft;
 
-    /// <summary>Whether a datagram is of one who has heard the answer to his greeting: he knows its number, and the key if any.</summary>
+    /// <summary>
+    /// Whether a datagram is of one who has heard the answer to his greeting: he knows its number, and the key if any.
+    /// </summary>
     private bool IsOfSender(FastSessionStart start, ReadOnlySpan<byte> datagram, Datagram head)
     {
         using var seal = DatagramSeal.OfSender(start.Key, start.Sender, start.Receiver);
@@ -230,18 +241,27 @@ internal sealed class FastReceiver : IDisposable
 
     private int Window() => FastReceiverOptions.WindowOf(MemoryLeft);
 
-    private Instant EndOf(FastSession session) => session.IsOver ? Instant.Never : session.Heard + (session.IsAtEnd ? Linger : _options.Patience);
+    private Instant EndOf(FastSession session) =>
+        session.IsOver ? Instant.Never : session.Heard + (session.IsAtEnd ? Linger : _options.Patience);
 
-    /// <summary>Whether a silent sender was started anew, as a later session from its address shows; if not, it greets again.</summary>
+    /// <summary>
+    /// Whether a silent sender was started anew, as a later session from its address shows; if not, it greets again.
+    /// </summary>
     private bool IsFollowed(FastSession session, Instant now) =>
         now - session.Heard > FollowedAfter
-        && _sessions.Values.Any(other => other.Start.From.Address == session.Start.From.Address && other.Heard > session.Heard && other.Start.Order > session.Start.Order);
+        && _sessions.Values.Any(other =>
+            other.Start.From.Address == session.Start.From.Address
+            && other.Heard > session.Heard
+            && other.Start.Order > session.Start.Order
+        );
 
     private void End(FastSession session, bool isSilent)
     {
         if (isSilent)
         {
-            _lines.Trouble($"{session.Start.From.ToText()}:{session.Start.From.Port} says nothing any more; what has come of its files is kept for when it comes back.");
+            _lines.Trouble(
+                $"{session.Start.From.ToText()}:{session.Start.From.Port} says nothing any more; what has come of its files is kept for when it comes back."
+            );
         }
 
         session.Close();
@@ -256,7 +276,11 @@ internal sealed class FastReceiver : IDisposable
     private void Release(TimeSpan patience)
     {
         var end = LoopClock.Now + patience;
-        foreach (var session in _ending.Where(session => session.HasEnded(TimeSpan.FromMicroseconds(LoopClock.MicrosecondsTo(end)))).ToList())
+        foreach (
+            var session in _ending
+                .Where(session => session.HasEnded(TimeSpan.FromMicroseconds(LoopClock.MicrosecondsTo(end))))
+                .ToList()
+        )
         {
             _ending.Remove(session);
             MemoryLeft += session.Start.Window;

@@ -5,7 +5,9 @@ namespace Ordo.Transfer.Receiving.Fast;
 /// <summary>How files are received in the fast mode.</summary>
 internal sealed record FastReceiverOptions
 {
-    /// <summary>The least memory a session is given: a few round trips of an ordinary link. With less left no more are begun.</summary>
+    /// <summary>
+    /// The least memory a session is given: a few round trips of an ordinary link. With less left no more are begun.
+    /// </summary>
     public const int MinBuffer = 256 << 10;
 
     /// <summary>The most memory of one session: at a round trip of 100 ms this is 160 MB/s.</summary>
@@ -35,12 +37,17 @@ internal sealed record FastReceiverOptions
         }
     }
 
-    /// <summary>How long to wait at the end for files that are being stored, so that the program mostly ends within 5 s.</summary>
+    /// <summary>
+    /// How long to wait at the end for files that are being stored, so that the program mostly ends within 5 s.
+    /// </summary>
     public TimeSpan StopPatience { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>After how long a session whose sender says nothing is given up.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>The memory for one more session: a quarter of what is left, and the least one as long as there is that.</summary>
-    public static int WindowOf(long left) => (int)Math.Clamp(Math.Max(left / 4, Math.Min(left, MinBuffer)), 0, MaxBuffer);
+    /// <summary>
+    /// The memory for one more session: a quarter of what is left, and the least one as long as there is that.
+    /// </summary>
+    public static int WindowOf(long left) =>
+        (int)Math.Clamp(Math.Max(left / 4, Math.Min(left, MinBuffer)), 0, MaxBuffer);
 }

@@ -10,13 +10,17 @@ using Ordo.Transfer.Udp;
 namespace Ordo.Transfer.Receiving.Fast;
 
 /// <summary>One sender's session: the machine, the stream, and the thread that makes files of it.</summary>
-/// <remarks>It begins with the first piece, which only somebody sends who has heard the answer to his greeting.</remarks>
+/// <remarks>
+/// It begins with the first piece, which only somebody sends who has heard the answer to his greeting.
+/// </remarks>
 internal sealed class FastSession : IDisposable
 {
     /// <summary>No sender comes so far; what is added to a number below it stays a number.</summary>
     private const ulong MaxNumber = 1UL << 62;
 
-    /// <summary>Replies that the sender has not taken: our senders offer 64 files ahead, and get one or two for each.</summary>
+    /// <summary>
+    /// Replies that the sender has not taken: our senders offer 64 files ahead, and get one or two for each.
+    /// </summary>
     private const int MaxReplies = 1024;
 
     private readonly UdpPort _port;
@@ -35,7 +39,14 @@ internal sealed class FastSession : IDisposable
     private long _repliesTaken;
 
     /// <summary>Begins a session, with its thread.</summary>
-    public FastSession(UdpPort port, Inbox inbox, OpenPartials open, IReceiverLines lines, FastSessionStart start, Instant now)
+    public FastSession(
+        UdpPort port,
+        Inbox inbox,
+        OpenPartials open,
+        IReceiverLines lines,
+        FastSessionStart start,
+        Instant now
+    )
     {
         (_port, _open, Start) = (port, open, start);
         _fromSender = DatagramSeal.OfSender(start.Key, start.Sender, start.Receiver);
@@ -62,9 +73,11 @@ internal sealed class FastSession : IDisposable
 
     public void Receive(ReadOnlySpan<byte> datagram, Datagram head, Span<byte> room, Instant now)
     {
-        if (head.Number > MaxNumber
+        if (
+            head.Number > MaxNumber
             || !_fromSender.TryOpen(datagram, Datagram.HeadSize, head.Number, room, out var body)
-            || !DataFrame.TryRead(body, out var frame, out var piece))
+            || !DataFrame.TryRead(body, out var frame, out var piece)
+        )
         {
             return;
         }
@@ -76,7 +89,8 @@ internal sealed class FastSession : IDisposable
     }
 
     /// <summary>Whether a datagram is the sender's farewell.</summary>
-    public bool IsFarewell(ReadOnlySpan<byte> datagram, Datagram head, Span<byte> room) => _fromSender.TryOpen(datagram, Datagram.HeadSize, head.Number, room, out var body) && body.IsEmpty;
+    public bool IsFarewell(ReadOnlySpan<byte> datagram, Datagram head, Span<byte> room) =>
+        _fromSender.TryOpen(datagram, Datagram.HeadSize, head.Number, room, out var body) && body.IsEmpty;
 
     /// <summary>Does what has gathered: gives the thread what has come, sends what is due.</summary>
     public void Turn(Instant now)
@@ -106,7 +120,10 @@ internal sealed class FastSession : IDisposable
         }
     }
 
-    /// <summary>Ends it; what has come of files that can be resumed stays. The thread of the files ends by itself, perhaps later.</summary>
+    /// <summary>
+    /// Ends it; what has come of files that can be resumed stays. The thread of the files ends by itself, perhaps
+    /// later.
+    /// </summary>
     public void Close()
     {
         if (!_isClosed)
@@ -138,7 +155,9 @@ internal sealed class FastSession : IDisposable
         Wake();
     }
 
-    /// <summary>Called by the thread of the files: a sender without room waits for the loop to tell him of more.</summary>
+    /// <summary>
+    /// Called by the thread of the files: a sender without room waits for the loop to tell him of more.
+    /// </summary>
     private void WakeForRoom(long taken)
     {
         if (taken - _woken >= Start.Window / 4)

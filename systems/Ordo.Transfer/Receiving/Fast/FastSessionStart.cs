@@ -6,7 +6,9 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Receiving.Fast;
 
-/// <summary>All that is kept of a sender from its greeting until its first piece: little, since anybody can greet.</summary>
+/// <summary>
+/// All that is kept of a sender from its greeting until its first piece: little, since anybody can greet.
+/// </summary>
 internal sealed class FastSessionStart
 {
     private ulong _packets;
@@ -32,7 +34,9 @@ internal sealed class FastSessionStart
     /// <summary>How many bytes of the stream it holds.</summary>
     public required int Window { get; init; }
 
-    /// <summary>The number of the next packet to the sender: no two have the same, or they would be sealed alike.</summary>
+    /// <summary>
+    /// The number of the next packet to the sender: no two have the same, or they would be sealed alike.
+    /// </summary>
     public ulong NextPacket() => _packets++;
 
     /// <summary>Answers a greeting.</summary>

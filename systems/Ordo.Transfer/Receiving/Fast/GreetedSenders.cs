@@ -6,11 +6,14 @@ namespace Ordo.Transfer.Receiving.Fast;
 
 /// <summary>The senders that were greeted and have not sent a piece yet.</summary>
 /// <remarks>
-/// Forged addresses can make many of them: each is small, and takes the same short time to find and to forget however many there are.
+/// Forged addresses can make many of them: each is small, and takes the same short time to find and to forget however
+/// many there are.
 /// </remarks>
 internal sealed class GreetedSenders
 {
-    /// <summary>At 10 000 forged greetings a second each is kept for 1.6 s, longer than a round trip; all take some 4 MB.</summary>
+    /// <summary>
+    /// At 10 000 forged greetings a second each is kept for 1.6 s, longer than a round trip; all take some 4 MB.
+    /// </summary>
     public const int Max = 16_384;
 
     /// <summary>A sender follows up after a round trip.</summary>

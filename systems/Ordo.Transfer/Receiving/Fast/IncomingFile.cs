@@ -8,7 +8,9 @@ using Ordo.Transfer.Storage;
 namespace Ordo.Transfer.Receiving.Fast;
 
 /// <summary>One file as it comes: what of it is there, and the digest of that.</summary>
-/// <remarks>An unfinished file of some size stays, under a name that tells which file of which sender it is the beginning of.</remarks>
+/// <remarks>
+/// An unfinished file of some size stays, under a name that tells which file of which sender it is the beginning of.
+/// </remarks>
 internal sealed class IncomingFile : IDisposable
 {
     private const int ChunkSize = 256 * 1024;
@@ -41,7 +43,14 @@ internal sealed class IncomingFile : IDisposable
     /// <param name="problem">Why it is not taken, as the end of a sentence for whoever runs the receiver.</param>
     /// <param name="told">The same for the sender, who learns nothing of this machine by it.</param>
     /// <returns>Null when it is not taken.</returns>
-    public static IncomingFile? TryBegin(Inbox inbox, OpenPartials open, Offer offer, Func<bool> isStopped, out string problem, out string told)
+    public static IncomingFile? TryBegin(
+        Inbox inbox,
+        OpenPartials open,
+        Offer offer,
+        Func<bool> isStopped,
+        out string problem,
+        out string told
+    )
     {
         if (!SafePath.TryCut(offer.Path, out var components, out problem, inbox.TakesHidden))
         {
@@ -67,7 +76,15 @@ internal sealed class IncomingFile : IDisposable
 
     /// <summary>The same for the same file of a sender: letters and digits.</summary>
     public static string IdentityOf(FileIdentity file) =>
-        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{file.Path}\n{file.Size}\n{file.ModifiedMs}"))).AsSpan(0, 8));
+        Convert.ToHexStringLower(
+            SHA256
+                .HashData(
+                    Encoding.UTF8.GetBytes(
+                        string.Create(CultureInfo.InvariantCulture, $"{file.Path}\n{file.Size}\n{file.ModifiedMs}")
+                    )
+                )
+                .AsSpan(0, 8)
+        );
 
     /// <summary>Looks for what an earlier session left of this file.</summary>
     /// <returns>The SHA-256 of that; empty when there is nothing, or another has it.</returns>
@@ -84,7 +101,9 @@ internal sealed class IncomingFile : IDisposable
         return Resumed == 0 ? [] : _hash.GetCurrentHash();
     }
 
-    /// <summary>Begins to take bytes; the folders are made first, so that a name that cannot be costs nobody its bytes.</summary>
+    /// <summary>
+    /// Begins to take bytes; the folders are made first, so that a name that cannot be costs nobody its bytes.
+    /// </summary>
     /// <param name="from">The offset of the first one: 0, or what is there.</param>
     /// <exception cref="IOException">The file, or a folder of it, cannot be created.</exception>
     public void Begin(long from)
@@ -187,14 +206,20 @@ internal sealed class IncomingFile : IDisposable
     }
 
     /// <summary>Adds what is there to the digest.</summary>
-    /// <returns>How much that was: less than was meant when the file was cut meanwhile, or nobody waits for it any more.</returns>
+    /// <returns>
+    /// How much that was: less than was meant when the file was cut meanwhile, or nobody waits for it any more.
+    /// </returns>
     private long ReadBeginning(PartialFile partial, long length)
     {
         var chunk = GC.AllocateUninitializedArray<byte>(ChunkSize);
         var position = 0L;
         while (position < length && !_isStopped())
         {
-            var read = RandomAccess.Read(partial.Handle, chunk.AsSpan(0, (int)Math.Min(chunk.Length, length - position)), position);
+            var read = RandomAccess.Read(
+                partial.Handle,
+                chunk.AsSpan(0, (int)Math.Min(chunk.Length, length - position)),
+                position
+            );
             if (read == 0)
             {
                 break;
@@ -215,7 +240,9 @@ internal sealed class IncomingFile : IDisposable
         (_position, _reserved) = (position, left);
     }
 
-    /// <returns>Null when another session or process has it: the file gets a name of its own then, and cannot be resumed.</returns>
+    /// <returns>
+    /// Null when another session or process has it: the file gets a name of its own then, and cannot be resumed.
+    /// </returns>
     private PartialFile? TryTakePartial()
     {
         _isTaken = _isTaken || _open.TryTake(PartialPath, _isStopped);

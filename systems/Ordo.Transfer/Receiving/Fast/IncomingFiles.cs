@@ -6,7 +6,9 @@ using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Receiving.Fast;
 
-/// <summary>Makes files of the records of one session's stream, on its own thread: a slow disk holds up only that session.</summary>
+/// <summary>
+/// Makes files of the records of one session's stream, on its own thread: a slow disk holds up only that session.
+/// </summary>
 internal sealed class IncomingFiles
 {
     /// <summary>Files that are offered and have not had their turn; our senders offer 64.</summary>
@@ -33,7 +35,14 @@ internal sealed class IncomingFiles
 
     /// <summary>Makes it; <see cref="Run"/> does the work.</summary>
     /// <param name="reply">Has a reply sent, and the loop look at how much of the stream is taken.</param>
-    public IncomingFiles(Peer from, StreamBuffer buffer, Inbox inbox, OpenPartials open, IReceiverLines lines, Action<Reply> reply)
+    public IncomingFiles(
+        Peer from,
+        StreamBuffer buffer,
+        Inbox inbox,
+        OpenPartials open,
+        IReceiverLines lines,
+        Action<Reply> reply
+    )
     {
         (_from, _buffer, _inbox, _open, _lines, _reply) = (from, buffer, inbox, open, lines, reply);
         _records = new IncomingRecords(buffer) { Taken = position => Taken?.Invoke(position) };
@@ -42,7 +51,9 @@ internal sealed class IncomingFiles
     /// <summary>Is told how much of the stream is taken.</summary>
     public Action<long>? Taken { get; init; }
 
-    /// <summary>Whether the stream was none of ours, or this side is out of order, so that the session makes no sense.</summary>
+    /// <summary>
+    /// Whether the stream was none of ours, or this side is out of order, so that the session makes no sense.
+    /// </summary>
     public bool IsBroken { get; private set; }
 
     /// <summary>Works until the stream is at its end, or closed.</summary>
@@ -57,11 +68,17 @@ internal sealed class IncomingFiles
 #pragma warning restore CA1031
         {
             IsBroken = true;
-            _lines.Trouble(PlainLine.Of($"the session of {PeerAddress.ToText(_from)} is ended, which should not happen: {unexpected.GetType().Name}: {unexpected.Message}"));
+            _lines.Trouble(
+                PlainLine.Of(
+                    $"the session of {PeerAddress.ToText(_from)} is ended, which should not happen: {unexpected.GetType().Name}: {unexpected.Message}"
+                )
+            );
         }
     }
 
-    /// <summary>Stores nothing more once this returns: the sender offers it again in another session. Any thread may call it.</summary>
+    /// <summary>
+    /// Stores nothing more once this returns: the sender offers it again in another session. Any thread may call it.
+    /// </summary>
     public void GiveWay()
     {
         _buffer.Close();
@@ -147,7 +164,10 @@ internal sealed class IncomingFiles
             return true;
         }
 
-        if (IncomingFile.TryBegin(_inbox, _open, offer, () => _buffer.IsClosed, out var problem, out var told) is not { } file)
+        if (
+            IncomingFile.TryBegin(_inbox, _open, offer, () => _buffer.IsClosed, out var problem, out var told)
+            is not { } file
+        )
         {
             Refuse(offer, problem, told);
             return true;
@@ -263,7 +283,13 @@ internal sealed class IncomingFiles
         // What the system says names folders of this machine, which are nobody else's business.
         var isFull = failure is IOException { HResult: DiskFull };
         _lines.GivenUp(FileEnd.Failed, _from, file.Name, file.Offer.Size, failure.Message.TrimEnd('.'));
-        _reply(new Reply(ReplyKind.Refused, file.Offer.File, Text: isFull ? "its disk is full" : "it cannot be written there"));
+        _reply(
+            new Reply(
+                ReplyKind.Refused,
+                file.Offer.File,
+                Text: isFull ? "its disk is full" : "it cannot be written there"
+            )
+        );
         _offered.Remove(file.Offer.File);
         _current = _current == file ? null : _current;
         file.Dispose();
@@ -271,11 +297,18 @@ internal sealed class IncomingFiles
 
     private void Refuse(Offer offer, string problem, string told)
     {
-        _lines.GivenUp(FileEnd.Refused, _from, offer.Path[..Math.Min(offer.Path.Length, MaxToldName)], offer.Size, problem);
+        _lines.GivenUp(
+            FileEnd.Refused,
+            _from,
+            offer.Path[..Math.Min(offer.Path.Length, MaxToldName)],
+            offer.Size,
+            problem
+        );
         _reply(new Reply(ReplyKind.Refused, offer.File, Text: told));
     }
 
-    private void TellDropped(IncomingFile file) => _lines.GivenUp(FileEnd.Dropped, _from, file.Name, file.Offer.Size, "the transfer broke off");
+    private void TellDropped(IncomingFile file) =>
+        _lines.GivenUp(FileEnd.Dropped, _from, file.Name, file.Offer.Size, "the transfer broke off");
 
     private void Drop()
     {

@@ -2,7 +2,9 @@ using Ordo.Transfer.Machine.Records;
 
 namespace Ordo.Transfer.Receiving.Fast;
 
-/// <summary>Reads records from the stream of a session. Each call waits for bytes, and returns false when the stream is closed.</summary>
+/// <summary>
+/// Reads records from the stream of a session. Each call waits for bytes, and returns false when the stream is closed.
+/// </summary>
 internal sealed class IncomingRecords(StreamBuffer buffer)
 {
     private readonly byte[] _body = new byte[RecordHead.MaxBody];

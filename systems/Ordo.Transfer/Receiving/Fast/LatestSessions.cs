@@ -4,8 +4,8 @@ namespace Ordo.Transfer.Receiving.Fast;
 
 /// <summary>Which session of each sender is the latest: only that one stores files.</summary>
 /// <remarks>
-/// A sender that begins another session offers again what it has not heard of. Were the earlier session still storing, a search for what is
-/// stored already could miss it.
+/// A sender that begins another session offers again what it has not heard of. Were the earlier session still storing,
+/// a search for what is stored already could miss it.
 /// </remarks>
 internal sealed class LatestSessions
 {

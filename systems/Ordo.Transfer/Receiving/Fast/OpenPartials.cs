@@ -4,16 +4,16 @@ namespace Ordo.Transfer.Receiving.Fast;
 /// <param name="patience">How long to wait for a file that another session has.</param>
 internal sealed class OpenPartials(TimeSpan patience)
 {
-    /// <summary>The session of a sender that was started anew gets a file from its forerunner, which is ended after less.</summary>
+    /// <summary>
+    /// The session of a sender that was started anew gets a file from its forerunner, which is ended after less.
+    /// </summary>
     private static readonly TimeSpan DefaultPatience = TimeSpan.FromSeconds(4);
 
     private readonly object _gate = new(); // A monitor, since one session waits for another.
     private readonly HashSet<string> _paths = [];
 
     public OpenPartials()
-        : this(DefaultPatience)
-    {
-    }
+        : this(DefaultPatience) { }
 
     /// <summary>Which session of each sender is the latest, so that the others store nothing more.</summary>
     public LatestSessions Latest { get; } = new();

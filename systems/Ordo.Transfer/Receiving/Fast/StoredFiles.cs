@@ -2,7 +2,9 @@ using Ordo.Transfer.Machine.Records;
 
 namespace Ordo.Transfer.Receiving.Fast;
 
-/// <summary>The files stored last: one of them whose sender has not heard of it, and offers it again, is not stored twice.</summary>
+/// <summary>
+/// The files stored last: one of them whose sender has not heard of it, and offers it again, is not stored twice.
+/// </summary>
 internal sealed class StoredFiles
 {
     /// <summary>More than a sender can be ahead of what it hears.</summary>
@@ -39,13 +41,17 @@ internal sealed class StoredFiles
     }
 
     /// <summary>Looks for one that is offered with its digest.</summary>
-    /// <param name="found">What earlier offers of the session were, which is not this one, too; this one is added.</param>
+    /// <param name="found">
+    /// What earlier offers of the session were, which is not this one, too; this one is added.
+    /// </param>
     /// <returns>What was added to its name; null when it is not remembered.</returns>
     public string? Find(Offer offer, ISet<(string Path, string Added)> found)
     {
         lock (_gate)
         {
-            return !offer.Digest.IsEmpty && _names.TryGetValue(KeyOf(offer, offer.Digest.Span), out var names) ? names.FindLast(added => found.Add((offer.Path, added))) : null;
+            return !offer.Digest.IsEmpty && _names.TryGetValue(KeyOf(offer, offer.Digest.Span), out var names)
+                ? names.FindLast(added => found.Add((offer.Path, added)))
+                : null;
         }
     }
 

@@ -12,7 +12,13 @@ namespace Ordo.Transfer.Sending.Fast;
 /// <summary>How a session went.</summary>
 /// <param name="SentAgain">How many bytes of the stream were sent more than once.</param>
 /// <param name="RoundTripUs">The smoothed round trip at its end, in microseconds.</param>
-internal sealed record FastSendStatistics(int DatagramSize, long Packets, long NewBytes, long SentAgain, long RoundTripUs);
+internal sealed record FastSendStatistics(
+    int DatagramSize,
+    long Packets,
+    long NewBytes,
+    long SentAgain,
+    long RoundTripUs
+);
 
 /// <summary>The loop that sends files to a receiver of ours; it owns the port and the machine.</summary>
 /// <remarks>When the receiver was started anew it greets again, and goes on where the files are.</remarks>
@@ -24,16 +30,24 @@ internal sealed class FastSend
     /// <summary>How often a receiver may forget the session without having stored a file.</summary>
     private const int MaxGone = 20;
 
-    /// <summary>A loop that did not run for so long was stopped, or the machine slept: the receiver's silence means nothing then.</summary>
+    /// <summary>
+    /// A loop that did not run for so long was stopped, or the machine slept: the receiver's silence means nothing
+    /// then.
+    /// </summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
 
     /// <summary>Beyond the numbers of all packets.</summary>
     private const ulong FarewellNumber = 1UL << 61;
 
-    /// <summary>After so long a silence perhaps only smaller datagrams pass, as over a new link; greeting again finds the size.</summary>
+    /// <summary>
+    /// After so long a silence perhaps only smaller datagrams pass, as over a new link; greeting again finds the size.
+    /// </summary>
     private static readonly TimeSpan SizeDoubt = TimeSpan.FromSeconds(4);
 
-    /// <summary>The word that a session is gone has no seal: with a key it counts only after the receiver was silent for so long.</summary>
+    /// <summary>
+    /// The word that a session is gone has no seal: with a key it counts only after the receiver was silent for so
+    /// long.
+    /// </summary>
     private static readonly TimeSpan GoneDoubt = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(100);
@@ -51,8 +65,16 @@ internal sealed class FastSend
     private int _gone;
 
     /// <summary>Makes it.</summary>
-    /// <param name="port">The port, which belongs to the thread that calls <see cref="Run(CancellationToken)"/>.</param>
-    public FastSend(UdpPort port, Peer receiver, IReadOnlyList<SendItem> items, FastSendOptions options, ISenderLines lines)
+    /// <param name="port">
+    /// The port, which belongs to the thread that calls <see cref="Run(CancellationToken)"/>.
+    /// </param>
+    public FastSend(
+        UdpPort port,
+        Peer receiver,
+        IReadOnlyList<SendItem> items,
+        FastSendOptions options,
+        ISenderLines lines
+    )
     {
         (_port, _receiver, _items, _options, _lines) = (port, receiver, items, options, lines);
         Results = new SendResults(items);
@@ -93,7 +115,12 @@ internal sealed class FastSend
 
     private void Run(OutgoingSession session, StreamBuffer buffer, OutgoingFiles files, CancellationToken stop)
     {
-        var sender = new StreamSender(session.Room, session.Accept.Window, new SeededRandom((ulong)RandomNumberGenerator.GetInt32(int.MaxValue)), LoopClock.Now);
+        var sender = new StreamSender(
+            session.Room,
+            session.Accept.Window,
+            new SeededRandom((ulong)RandomNumberGenerator.GetInt32(int.MaxValue)),
+            LoopClock.Now
+        );
         var nextProgress = LoopClock.Now;
         var turn = nextProgress;
         _awake = nextProgress;
@@ -126,7 +153,9 @@ internal sealed class FastSend
 
             if (silence > _options.Patience)
             {
-                throw new CommandException($"{_options.Target} says nothing any more: send the same files again later, and what has arrived of them is not sent again.");
+                throw new CommandException(
+                    $"{_options.Target} says nothing any more: send the same files again later, and what has arrived of them is not sent again."
+                );
             }
 
             if (now >= nextProgress)
@@ -145,17 +174,27 @@ internal sealed class FastSend
         _gone = Results.Settled > settled ? 0 : _gone + 1;
         if (_gone > MaxGone && _isGone)
         {
-            throw new CommandException($"{_options.Target} forgets its sessions as fast as it gives them: is something else than 'ordo transfer receive' there?");
+            throw new CommandException(
+                $"{_options.Target} forgets its sessions as fast as it gives them: is something else than 'ordo transfer receive' there?"
+            );
         }
 
-        Statistics = new FastSendStatistics(session.DatagramSize, sender.PacketsSent, sender.Contiguous, sender.SentAgain, sender.RoundTripUs);
+        Statistics = new FastSendStatistics(
+            session.DatagramSize,
+            sender.PacketsSent,
+            sender.Contiguous,
+            sender.SentAgain,
+            sender.RoundTripUs
+        );
         if (Results.IsOver)
         {
             Close(session, sender, buffer);
         }
     }
 
-    /// <summary>Tells the receiver that this sender was stopped, a few times since nobody answers; the files can be resumed.</summary>
+    /// <summary>
+    /// Tells the receiver that this sender was stopped, a few times since nobody answers; the files can be resumed.
+    /// </summary>
     private void Leave(OutgoingSession session)
     {
         const int Times = 3;
@@ -170,7 +209,9 @@ internal sealed class FastSend
         }
     }
 
-    /// <summary>Tells the receiver once that its last word has arrived; when that is lost, it forgets the session after a while.</summary>
+    /// <summary>
+    /// Tells the receiver once that its last word has arrived; when that is lost, it forgets the session after a while.
+    /// </summary>
     private void Close(OutgoingSession session, StreamSender sender, StreamBuffer buffer)
     {
         sender.Tell();
@@ -218,17 +259,25 @@ internal sealed class FastSend
         return count > 0;
     }
 
-    private void Take(OutgoingSession session, StreamSender sender, ReadOnlySpan<byte> datagram, Datagram head, Instant now)
+    private void Take(
+        OutgoingSession session,
+        StreamSender sender,
+        ReadOnlySpan<byte> datagram,
+        Datagram head,
+        Instant now
+    )
     {
         if (head.Kind == DatagramKind.Gone)
         {
             var silence = Silence(sender, now);
             _isGone |= _options.Key is null || (silence > GoneDoubt && silence > 2 * sender.AnswerTime);
         }
-        else if (head.Kind == DatagramKind.Ack
+        else if (
+            head.Kind == DatagramKind.Ack
             && session.FromReceiver.TryOpen(datagram, Datagram.HeadSize, head.Number, _room, out var body)
             && AckFrame.TryRead(body, out var ack)
-            && sender.Receive(ack, now))
+            && sender.Receive(ack, now)
+        )
         {
             TakeReplies(ack, sender);
         }

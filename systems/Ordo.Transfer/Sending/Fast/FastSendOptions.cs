@@ -6,7 +6,9 @@ namespace Ordo.Transfer.Sending.Fast;
 /// <param name="Target">The receiver as it was typed, for messages.</param>
 internal sealed record FastSendOptions(string Target)
 {
-    /// <summary>The stream that is sent and not acknowledged is kept in memory: at a round trip of 100 ms this is 160 MB/s.</summary>
+    /// <summary>
+    /// The stream that is sent and not acknowledged is kept in memory: at a round trip of 100 ms this is 160 MB/s.
+    /// </summary>
     public const int BufferSize = 16 << 20;
 
     /// <summary>A network that comes back sooner does not end a transfer.</summary>
@@ -18,7 +20,9 @@ internal sealed record FastSendOptions(string Target)
     /// <summary>How long to wait for a receiver that says nothing.</summary>
     public TimeSpan Patience { get; init; } = DefaultPatience;
 
-    /// <summary>Datagram sizes to try, falling: large frames, Ethernet, and any IPv6 link (RFC 8200, §5), each less the headers.</summary>
+    /// <summary>
+    /// Datagram sizes to try, falling: large frames, Ethernet, and any IPv6 link (RFC 8200, §5), each less the headers.
+    /// </summary>
     /// <remarks>64 KB would gain nothing on a loopback, and a system with little memory refuses such pieces.</remarks>
     public IReadOnlyList<int> DatagramSizes { get; init; } = [8_952, 1_452, 1_232];
 }

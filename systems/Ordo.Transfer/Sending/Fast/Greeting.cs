@@ -9,14 +9,17 @@ namespace Ordo.Transfer.Sending.Fast;
 
 /// <summary>Asks a receiver for a session, and finds the largest datagrams that pass the way there.</summary>
 /// <remarks>
-/// It greets with several sizes at once: the largest that is answered passes (as in RFC 8899, without a search of its own).
+/// It greets with several sizes at once: the largest that is answered passes (as in RFC 8899, without a search of its
+/// own).
 /// </remarks>
 /// <param name="port">The port, which belongs to the calling thread.</param>
 internal sealed class Greeting(UdpPort port, Peer receiver, FastSendOptions options)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>A refusal bears no seal: with a key it counts when the receiver itself has said nothing for so long.</summary>
+    /// <summary>
+    /// A refusal bears no seal: with a key it counts when the receiver itself has said nothing for so long.
+    /// </summary>
     private static readonly TimeSpan RefusalDoubt = TimeSpan.FromSeconds(2);
 
     private readonly byte[] _room = new byte[UdpPort.MaxDatagram];
@@ -32,13 +35,15 @@ internal sealed class Greeting(UdpPort port, Peer receiver, FastSendOptions opti
     {
         using var seal = DatagramSeal.OfHello(options.Key, _nonce);
         var begin = LoopClock.Now;
-        for (var next = begin; ;)
+        for (var next = begin; ; )
         {
             stop.ThrowIfCancellationRequested();
             var now = LoopClock.Now;
             if (now - begin > options.Patience)
             {
-                throw new CommandException(_refusal ?? $"no session at {options.Target}: {_problem}. Is 'ordo transfer receive' running there?");
+                throw new CommandException(
+                    _refusal ?? $"no session at {options.Target}: {_problem}. Is 'ordo transfer receive' running there?"
+                );
             }
 
             if (now >= next)
@@ -49,7 +54,10 @@ internal sealed class Greeting(UdpPort port, Peer receiver, FastSendOptions opti
 
             port.Wait(LoopClock.MicrosecondsTo(next));
             var session = Receive();
-            if (_refusal is not null && (options.Key is null || (session is null && LoopClock.Now - begin > RefusalDoubt)))
+            if (
+                _refusal is not null
+                && (options.Key is null || (session is null && LoopClock.Now - begin > RefusalDoubt))
+            )
             {
                 session?.Dispose();
                 throw new CommandException(_refusal);
@@ -84,7 +92,7 @@ internal sealed class Greeting(UdpPort port, Peer receiver, FastSendOptions opti
     private OutgoingSession? Receive()
     {
         OutgoingSession? session = null;
-        for (int count; (count = port.Receive()) > 0;)
+        for (int count; (count = port.Receive()) > 0; )
         {
             for (var i = 0; i < count; i++)
             {
@@ -101,20 +109,32 @@ internal sealed class Greeting(UdpPort port, Peer receiver, FastSendOptions opti
 
     private OutgoingSession? Take(ReadOnlySpan<byte> datagram, Datagram head, OutgoingSession? session)
     {
-        if (head.Kind == DatagramKind.Refuse && datagram.Length == Datagram.HeadSize + Nonce.Size + 1 && Nonce.Read(datagram[Datagram.HeadSize..]) == _nonce)
+        if (
+            head.Kind == DatagramKind.Refuse
+            && datagram.Length == Datagram.HeadSize + Nonce.Size + 1
+            && Nonce.Read(datagram[Datagram.HeadSize..]) == _nonce
+        )
         {
             Refuse((Refusal)datagram[^1]);
             return session;
         }
 
-        if (head.Kind != DatagramKind.Accept || datagram.Length <= Accept.BodyAt || Nonce.Read(datagram[(Datagram.HeadSize + Nonce.Size)..]) != _nonce)
+        if (
+            head.Kind != DatagramKind.Accept
+            || datagram.Length <= Accept.BodyAt
+            || Nonce.Read(datagram[(Datagram.HeadSize + Nonce.Size)..]) != _nonce
+        )
         {
             return session;
         }
 
         var other = Nonce.Read(datagram[Datagram.HeadSize..]);
         var seal = DatagramSeal.OfReceiver(options.Key, _nonce, other);
-        if (!seal.TryOpen(datagram, Accept.BodyAt, head.Number, _room, out var body) || !Accept.TryRead(body, out var accept) || !options.DatagramSizes.Contains(accept.HelloSize))
+        if (
+            !seal.TryOpen(datagram, Accept.BodyAt, head.Number, _room, out var body)
+            || !Accept.TryRead(body, out var accept)
+            || !options.DatagramSizes.Contains(accept.HelloSize)
+        )
         {
             seal.Dispose();
             return session;
@@ -140,9 +160,11 @@ internal sealed class Greeting(UdpPort port, Peer receiver, FastSendOptions opti
 
         _refusal = why switch
         {
-            Refusal.Version => $"the receiver at {options.Target} speaks another version of the fast mode: send with --classic, or bring both to one version.",
+            Refusal.Version =>
+                $"the receiver at {options.Target} speaks another version of the fast mode: send with --classic, or bring both to one version.",
             Refusal.NeedsKey => $"the receiver at {options.Target} asks for a key: give --key-file, the same as there.",
-            Refusal.OtherKey => $"the receiver at {options.Target} has no key, or another one: both sides need the same --key-file.",
+            Refusal.OtherKey =>
+                $"the receiver at {options.Target} has no key, or another one: both sides need the same --key-file.",
             _ => _refusal,
         };
     }

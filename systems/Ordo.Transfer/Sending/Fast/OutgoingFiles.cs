@@ -5,11 +5,20 @@ using Ordo.Transfer.Machine.Records;
 namespace Ordo.Transfer.Sending.Fast;
 
 /// <summary>Reads the files of a session, one after the other, and writes them as records into its stream.</summary>
-/// <remarks>It runs on a thread of its own, which waits for room in the stream and for the receiver's replies.</remarks>
+/// <remarks>
+/// It runs on a thread of its own, which waits for room in the stream and for the receiver's replies.
+/// </remarks>
 /// <param name="wake">Tells the loop that the stream has grown.</param>
-internal sealed class OutgoingFiles(IReadOnlyList<SendItem> items, SendResults results, StreamBuffer buffer, Action wake)
+internal sealed class OutgoingFiles(
+    IReadOnlyList<SendItem> items,
+    SendResults results,
+    StreamBuffer buffer,
+    Action wake
+)
 {
-    /// <summary>How many files are offered before their turn, so that the receiver's word on them is there when it comes.</summary>
+    /// <summary>
+    /// How many files are offered before their turn, so that the receiver's word on them is there when it comes.
+    /// </summary>
     private const int Ahead = 64;
 
     /// <summary>How often a file is sent from its start, when it is changed meanwhile.</summary>
@@ -38,7 +47,9 @@ internal sealed class OutgoingFiles(IReadOnlyList<SendItem> items, SendResults r
         Closed,
     }
 
-    /// <summary>The file whose bytes are being acknowledged, how many of them are, and its size. The loop calls it.</summary>
+    /// <summary>
+    /// The file whose bytes are being acknowledged, how many of them are, and its size. The loop calls it.
+    /// </summary>
     public (SendItem Item, long Done, long Size) Progress()
     {
         var acknowledged = buffer.Start;
@@ -89,7 +100,9 @@ internal sealed class OutgoingFiles(IReadOnlyList<SendItem> items, SendResults r
         return true;
     }
 
-    /// <summary>Waits for the receiver's word on a file that was sent, and sends it once more when it arrived damaged.</summary>
+    /// <summary>
+    /// Waits for the receiver's word on a file that was sent, and sends it once more when it arrived damaged.
+    /// </summary>
     /// <returns>False when the stream is closed.</returns>
     private bool Settle(int file)
     {
@@ -189,7 +202,9 @@ internal sealed class OutgoingFiles(IReadOnlyList<SendItem> items, SendResults r
         try
         {
             using var source = SourceFile.Open(items[offer.File].Path);
-            return source.Length == offer.Size && source.ModifiedMs == offer.ModifiedMs ? SendContent(offer, source, go) : Outcome.Changed;
+            return source.Length == offer.Size && source.ModifiedMs == offer.ModifiedMs
+                ? SendContent(offer, source, go)
+                : Outcome.Changed;
         }
         catch (CommandException failure)
         {
@@ -198,7 +213,9 @@ internal sealed class OutgoingFiles(IReadOnlyList<SendItem> items, SendResults r
         }
     }
 
-    /// <summary>Ends a file that cannot be read further: the receiver keeps its part, and sees the end by the next record.</summary>
+    /// <summary>
+    /// Ends a file that cannot be read further: the receiver keeps its part, and sees the end by the next record.
+    /// </summary>
     private bool Leave(Offer offer, Reply? go)
     {
         if (_begun == offer.File)
@@ -210,7 +227,9 @@ internal sealed class OutgoingFiles(IReadOnlyList<SendItem> items, SendResults r
         return go is { From: > 0 } ? _records.Write(new Beginning(offer.File, go.From)) : Abandon(offer);
     }
 
-    /// <summary>Tells the receiver that the rest of a file does not come; of one that was never begun, everything.</summary>
+    /// <summary>
+    /// Tells the receiver that the rest of a file does not come; of one that was never begun, everything.
+    /// </summary>
     private bool Abandon(Offer offer)
     {
         var isBegun = _begun == offer.File;
@@ -292,7 +311,7 @@ internal sealed class OutgoingFiles(IReadOnlyList<SendItem> items, SendResults r
     /// <summary>Whether what the receiver has is the beginning of this file. Its digest goes on from there.</summary>
     private bool HasBeginning(SourceFile source, Reply go, IncrementalHash hash)
     {
-        for (var position = 0L; position < go.From && !buffer.IsClosed;)
+        for (var position = 0L; position < go.From && !buffer.IsClosed; )
         {
             var chunk = _chunk.AsSpan(0, (int)Math.Min(ReadSize, go.From - position));
             if (!source.TryRead(position, chunk))

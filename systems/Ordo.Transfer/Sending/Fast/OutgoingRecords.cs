@@ -3,7 +3,9 @@ using Ordo.Transfer.Machine.Records;
 
 namespace Ordo.Transfer.Sending.Fast;
 
-/// <summary>Writes records into the stream of a session. Each call waits for room, and returns false when the stream is closed.</summary>
+/// <summary>
+/// Writes records into the stream of a session. Each call waits for room, and returns false when the stream is closed.
+/// </summary>
 /// <param name="wake">Tells the loop that the stream has grown.</param>
 internal sealed class OutgoingRecords(StreamBuffer buffer, Action wake)
 {

@@ -4,7 +4,8 @@ using Ordo.Transfer.Machine.Wire;
 namespace Ordo.Transfer.Sending.Fast;
 
 /// <summary>What a receiver has agreed to.</summary>
-internal sealed record OutgoingSession(ulong Id, Accept Accept, DatagramSeal FromSender, DatagramSeal FromReceiver) : IDisposable
+internal sealed record OutgoingSession(ulong Id, Accept Accept, DatagramSeal FromSender, DatagramSeal FromReceiver)
+    : IDisposable
 {
     public int DatagramSize => Accept.HelloSize;
 

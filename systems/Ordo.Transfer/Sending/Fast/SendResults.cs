@@ -3,7 +3,9 @@ using Ordo.Transfer.Machine.Records;
 namespace Ordo.Transfer.Sending.Fast;
 
 /// <summary>What became of each file, and what the receiver has said so far.</summary>
-/// <remarks>It stands between the loop, which hears the receiver, and the thread that reads the files and waits for it.</remarks>
+/// <remarks>
+/// It stands between the loop, which hears the receiver, and the thread that reads the files and waits for it.
+/// </remarks>
 internal sealed class SendResults
 {
     private readonly object _gate = new(); // A monitor, since the thread of the files waits for the loop.
@@ -17,7 +19,15 @@ internal sealed class SendResults
     private bool _isClosed;
 
     public SendResults(IReadOnlyList<SendItem> items) =>
-        (_items, _goes, _names, _problems, _isDamaged, _sizes, _sent) = (items, new Reply?[items.Count], new string?[items.Count], new string?[items.Count], new bool[items.Count], new long[items.Count], new Offer?[items.Count]);
+        (_items, _goes, _names, _problems, _isDamaged, _sizes, _sent) = (
+            items,
+            new Reply?[items.Count],
+            new string?[items.Count],
+            new string?[items.Count],
+            new bool[items.Count],
+            new long[items.Count],
+            new Offer?[items.Count]
+        );
 
     /// <summary>Whether the receiver has said its last word.</summary>
     public bool IsOver { get; private set; }
@@ -43,7 +53,9 @@ internal sealed class SendResults
         }
     }
 
-    /// <summary>A file that was sent to its end, in any session, with its digest; null when it was not, or its fate is known.</summary>
+    /// <summary>
+    /// A file that was sent to its end, in any session, with its digest; null when it was not, or its fate is known.
+    /// </summary>
     public Offer? SentOf(int file)
     {
         lock (_gate)

@@ -4,8 +4,8 @@ namespace Ordo.Workers.Machine.Arithmetic;
 
 /// <summary>A strong test to base 2 and a strong Lucas test: no composite number is known to pass both.</summary>
 /// <remarks>
-/// The two fail for numbers of different kinds, and below 2⁶⁴ none passes both (Baillie and Wagstaff 1980, "Lucas pseudoprimes", with
-/// Pomerance and Selfridge).
+/// The two fail for numbers of different kinds, and below 2⁶⁴ none passes both (Baillie and Wagstaff 1980, "Lucas
+/// pseudoprimes", with Pomerance and Selfridge).
 /// </remarks>
 internal static class BailliePsw
 {

@@ -6,7 +6,9 @@ namespace Ordo.Workers.Machine.Arithmetic;
 /// <summary>Whole numbers as people write them: an optional sign, and decimal digits of ASCII.</summary>
 internal static class DecimalText
 {
-    /// <summary>In characters, sign included: a primality test of so many takes some ten seconds, and more is rather a mistake.</summary>
+    /// <summary>
+    /// In characters, sign included: a primality test of so many takes some ten seconds, and more is rather a mistake.
+    /// </summary>
     public const int MaxLength = 4096;
 
     /// <summary>Reads a number of any size.</summary>
@@ -14,7 +16,8 @@ internal static class DecimalText
     public static bool TryParse(ReadOnlySpan<char> text, out BigInteger number)
     {
         number = default;
-        return HasForm(text, char.IsAsciiDigit, '+', '-') && BigInteger.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number);
+        return HasForm(text, char.IsAsciiDigit, '+', '-')
+            && BigInteger.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number);
     }
 
     /// <summary>Reads a number of 64 bit with a sign.</summary>
@@ -22,7 +25,8 @@ internal static class DecimalText
     public static bool TryParse(ReadOnlySpan<char> text, out long number)
     {
         number = 0;
-        return HasForm(text, char.IsAsciiDigit, '+', '-') && long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number);
+        return HasForm(text, char.IsAsciiDigit, '+', '-')
+            && long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out number);
     }
 
     /// <summary>Reads a number of 64 bit with a sign, as it stands on the wire.</summary>

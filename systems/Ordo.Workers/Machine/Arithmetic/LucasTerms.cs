@@ -2,7 +2,9 @@ using System.Numerics;
 
 namespace Ordo.Workers.Machine.Arithmetic;
 
-/// <summary>The terms U(k), V(k) and Qᵏ of the Lucas sequences for P = 1, Q = (1 − D) / 4, modulo an odd number, from k = 0.</summary>
+/// <summary>
+/// The terms U(k), V(k) and Qᵏ of the Lucas sequences for P = 1, Q = (1 − D) / 4, modulo an odd number, from k = 0.
+/// </summary>
 /// <param name="modulus">Odd, at least 3.</param>
 /// <param name="discriminant">D, one more than a multiple of 4.</param>
 internal sealed class LucasTerms(BigInteger modulus, int discriminant)

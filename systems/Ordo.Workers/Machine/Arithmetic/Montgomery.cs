@@ -16,7 +16,8 @@ internal readonly struct Montgomery
         _inverse = InverseOf(modulus);
         One = unchecked(0 - modulus) % modulus;
 
-        // 2¹²⁸ mod n, which carries a number into the form: doubled once and squared six times, 2⁰ becomes 2⁶⁴, in the form.
+        // 2¹²⁸ mod n, which carries a number into the form: doubled once and squared six times, 2⁰ becomes 2⁶⁴, in the
+        // form.
         var power = Double(One);
         for (var bits = 1; bits < 64; bits *= 2)
         {
@@ -32,7 +33,9 @@ internal readonly struct Montgomery
     /// <summary>n − 1, which is −1, in the form.</summary>
     public ulong MinusOne => _modulus - One;
 
-    /// <summary>The inverse modulo 2⁶⁴ by Newton's steps: each doubles the bits that are right, which are five at first.</summary>
+    /// <summary>
+    /// The inverse modulo 2⁶⁴ by Newton's steps: each doubles the bits that are right, which are five at first.
+    /// </summary>
     public static ulong InverseOf(ulong odd)
     {
         unchecked
@@ -75,5 +78,6 @@ internal readonly struct Montgomery
         return power;
     }
 
-    private ulong Double(ulong residue) => unchecked(residue >= _modulus - residue ? residue - (_modulus - residue) : residue + residue);
+    private ulong Double(ulong residue) =>
+        unchecked(residue >= _modulus - residue ? residue - (_modulus - residue) : residue + residue);
 }

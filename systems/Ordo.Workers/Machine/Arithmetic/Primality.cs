@@ -2,7 +2,9 @@ using System.Numerics;
 
 namespace Ordo.Workers.Machine.Arithmetic;
 
-/// <summary>Whether a number is prime, none below 2: proven up to 64 bit, beyond by a test that no composite is known to pass.</summary>
+/// <summary>
+/// Whether a number is prime, none below 2: proven up to 64 bit, beyond by a test that no composite is known to pass.
+/// </summary>
 internal static class Primality
 {
     /// <summary>Whether a number is prime; proven. A few microseconds at most.</summary>
@@ -15,7 +17,9 @@ internal static class Primality
     public static bool IsPrime(BigInteger number) => IsPrime(number, static () => false)!.Value;
 
     /// <summary>Whether a number of any size is prime; null when it was stopped before it knew.</summary>
-    /// <param name="isStopped">Asked between two steps, none of which is longer than a few multiplications of such numbers.</param>
+    /// <param name="isStopped">
+    /// Asked between two steps, none of which is longer than a few multiplications of such numbers.
+    /// </param>
     public static bool? IsPrime(BigInteger number, Func<bool> isStopped)
     {
         if (number <= ulong.MaxValue)

@@ -2,15 +2,22 @@ using System.Numerics;
 
 namespace Ordo.Workers.Machine.Arithmetic;
 
-/// <summary>Trial division by the primes below 60: it decides six of seven numbers, at a fraction of another test's cost.</summary>
+/// <summary>
+/// Trial division by the primes below 60: it decides six of seven numbers, at a fraction of another test's cost.
+/// </summary>
 internal static class SmallPrimes
 {
     /// <summary>Every number below that is prime when no prime from here divides it: 61 is the next one.</summary>
     private const ulong ProvenBelow = 61 * 61;
 
-    private static readonly OddPrime[] Odd = Array.ConvertAll<ulong, OddPrime>([3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37, 41, 43, 47, 53, 59], prime => new OddPrime(prime));
+    private static readonly OddPrime[] Odd = Array.ConvertAll<ulong, OddPrime>(
+        [3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37, 41, 43, 47, 53, 59],
+        prime => new OddPrime(prime)
+    );
 
-    /// <summary>The largest product of the first odd primes in 64 bit, 3 · … · 53: one long division gives all remainders.</summary>
+    /// <summary>
+    /// The largest product of the first odd primes in 64 bit, 3 · … · 53: one long division gives all remainders.
+    /// </summary>
     private static readonly BigInteger Product = 16294579238595022365UL;
 
     /// <summary>Whether a number is prime; null when trial division does not tell.</summary>

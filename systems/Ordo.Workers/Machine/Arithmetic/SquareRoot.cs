@@ -13,7 +13,9 @@ internal static class SquareRoot
         return root * root == number;
     }
 
-    /// <summary>The largest number whose square is not greater, by Newton's steps, which fall until they would rise again.</summary>
+    /// <summary>
+    /// The largest number whose square is not greater, by Newton's steps, which fall until they would rise again.
+    /// </summary>
     /// <param name="number">Not negative.</param>
     public static BigInteger Floor(BigInteger number)
     {

@@ -2,10 +2,12 @@ using System.Numerics;
 
 namespace Ordo.Workers.Machine.Arithmetic;
 
-/// <summary>The strong Lucas test with the parameters of Selfridge (Baillie and Wagstaff 1980, §2 and method A).</summary>
+/// <summary>
+/// The strong Lucas test with the parameters of Selfridge (Baillie and Wagstaff 1980, §2 and method A).
+/// </summary>
 /// <remarks>
-/// D is the first of 5, −7, 9, −11, … with (D/n) = −1, P = 1, Q = (1 − D) / 4. With n + 1 = d · 2ˢ, d odd, a prime n has U(d) =
-/// 0, or V = 0 among V(d), V(2d), V(4d), … before V(n + 1).
+/// D is the first of 5, −7, 9, −11, … with (D/n) = −1, P = 1, Q = (1 − D) / 4. With n + 1 = d · 2ˢ, d odd, a prime n
+/// has U(d) = 0, or V = 0 among V(d), V(2d), V(4d), … before V(n + 1).
 /// </remarks>
 internal static class StrongLucas
 {

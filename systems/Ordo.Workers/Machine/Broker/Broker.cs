@@ -4,7 +4,8 @@ namespace Ordo.Workers.Machine.Broker;
 
 /// <summary>What a broker does with each message (specs/s06 §3); nothing waits for anything.</summary>
 /// <remarks>
-/// A line is acknowledged at once and goes on to the workers or to all clients, and what the workers publish goes to all clients.
+/// A line is acknowledged at once and goes on to the workers or to all clients, and what the workers publish goes to
+/// all clients.
 /// </remarks>
 /// <param name="echoesAll">Whether the clients are shown the requests, too.</param>
 internal sealed class Broker(bool echoesAll)
@@ -46,9 +47,13 @@ internal sealed class Broker(bool echoesAll)
 
     /// <summary>A message came on worker_outputs.</summary>
     public static IEnumerable<BrokerEffect> FromPublisher(byte[][] message) =>
-        message is [var answer] && IsFit(answer, out var text) ? [new BrokerEffect.Say(Lines.Shown(text)), new BrokerEffect.ToClients(answer)] : [];
+        message is [var answer] && IsFit(answer, out var text)
+            ? [new BrokerEffect.Say(Lines.Shown(text)), new BrokerEffect.ToClients(answer)]
+            : [];
 
-    /// <summary>Whether a message may be published: who receives it decodes it, and many would not survive what is no text.</summary>
+    /// <summary>
+    /// Whether a message may be published: who receives it decodes it, and many would not survive what is no text.
+    /// </summary>
     private static bool IsFit(byte[] message, [NotNullWhen(true)] out string? text)
     {
         text = message.Length == 0 ? null : Lines.TryRead(message);

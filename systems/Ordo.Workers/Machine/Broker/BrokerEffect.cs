@@ -3,9 +3,7 @@ namespace Ordo.Workers.Machine.Broker;
 /// <summary>What the broker wants done. Effects are carried out in their order.</summary>
 internal abstract record BrokerEffect
 {
-    private BrokerEffect()
-    {
-    }
+    private BrokerEffect() { }
 
     /// <summary>Publish a text to all clients (client_outputs).</summary>
     /// <param name="Text">UTF-8.</param>

@@ -17,9 +17,13 @@ internal sealed record Keyword
 
     public ReadOnlySpan<byte> Bytes => _bytes;
 
-    /// <summary>The word that a line begins with, whatever stands behind it; null for a line that is for the other clients.</summary>
+    /// <summary>
+    /// The word that a line begins with, whatever stands behind it; null for a line that is for the other clients.
+    /// </summary>
     public static Keyword? Of(ReadOnlySpan<byte> line) =>
-        line.StartsWith(IsPrime._bytes) ? IsPrime : line.StartsWith(Gcd._bytes) ? Gcd : null;
+        line.StartsWith(IsPrime._bytes) ? IsPrime
+        : line.StartsWith(Gcd._bytes) ? Gcd
+        : null;
 
     public override string ToString() => Text;
 }

@@ -12,7 +12,10 @@ internal static class Lines
     /// <summary>How much of a line is shown on a console; a page of text.</summary>
     private const int MaxShownBytes = 4096;
 
-    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+    private static readonly UTF8Encoding Strict = new(
+        encoderShouldEmitUTF8Identifier: false,
+        throwOnInvalidBytes: true
+    );
 
     public static byte[] ToBytes(string text) => Encoding.UTF8.GetBytes(text);
 
@@ -52,6 +55,8 @@ internal static class Lines
         }
 
         text.Append(quote);
-        return bytes.Length > MaxShownBytes ? text.Append($" and {bytes.Length - MaxShownBytes} bytes more").ToString() : text.ToString();
+        return bytes.Length > MaxShownBytes
+            ? text.Append($" and {bytes.Length - MaxShownBytes} bytes more").ToString()
+            : text.ToString();
     }
 }

@@ -3,7 +3,9 @@ using Ordo.Workers.Machine.Arithmetic;
 
 namespace Ordo.Workers.Machine.Broker;
 
-/// <summary>What a worker answers to a line (specs/s06 §3). Numbers may have <see cref="DecimalText.MaxLength"/> digits.</summary>
+/// <summary>
+/// What a worker answers to a line (specs/s06 §3). Numbers may have <see cref="DecimalText.MaxLength"/> digits.
+/// </summary>
 internal static class WorkerAnswer
 {
     /// <summary>The answer to a line; null when it is malformed, or when it was stopped.</summary>
@@ -26,7 +28,10 @@ internal static class WorkerAnswer
 
     private static string? PrimeAnswer(string text, Func<bool> isStopped)
     {
-        if (!DecimalText.TryParse(text, out BigInteger number) || Primality.IsPrime(number, isStopped) is not { } isPrime)
+        if (
+            !DecimalText.TryParse(text, out BigInteger number)
+            || Primality.IsPrime(number, isStopped) is not { } isPrime
+        )
         {
             return null;
         }
@@ -35,5 +40,7 @@ internal static class WorkerAnswer
     }
 
     private static string? DivisorAnswer(string left, string right) =>
-        DecimalText.TryParse(left, out BigInteger a) && DecimalText.TryParse(right, out BigInteger b) ? $"gcd for {left} {right} is {CommonDivisor.Of(a, b)}" : null;
+        DecimalText.TryParse(left, out BigInteger a) && DecimalText.TryParse(right, out BigInteger b)
+            ? $"gcd for {left} {right} is {CommonDivisor.Of(a, b)}"
+            : null;
 }

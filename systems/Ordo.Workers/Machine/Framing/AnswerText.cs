@@ -4,14 +4,18 @@ using Ordo.Workers.Machine.Arithmetic;
 namespace Ordo.Workers.Machine.Framing;
 
 /// <summary>How answers are written.</summary>
-/// <param name="IsFull">Whether the number stands in front: some clients put it there themselves, others print the answer as it is.</param>
+/// <param name="IsFull">
+/// Whether the number stands in front: some clients put it there themselves, others print the answer as it is.
+/// </param>
 /// <param name="EndsLine">Whether a new line ends each answer, which no existing client expects.</param>
 internal sealed record AnswerStyle(bool IsFull = false, bool EndsLine = false);
 
 /// <summary>The texts of the answers (specs/s05 §2).</summary>
 internal static class AnswerText
 {
-    /// <summary>The most bytes of an answer: a number of 64 bit with its sign, a space, the longer text, and a new line.</summary>
+    /// <summary>
+    /// The most bytes of an answer: a number of 64 bit with its sign, a space, the longer text, and a new line.
+    /// </summary>
     public const int MaxLength = 20 + 1 + 12 + 1;
 
     /// <summary>The answer for a prime, without the number.</summary>

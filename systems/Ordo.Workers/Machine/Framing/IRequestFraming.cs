@@ -7,7 +7,9 @@ namespace Ordo.Workers.Machine.Framing;
 /// <remarks>What it keeps is bounded by the largest piece that it is given.</remarks>
 internal interface IRequestFraming
 {
-    /// <summary>When the bytes that wait are a request unless more come; <see cref="Instant.Forever"/> if time changes nothing.</summary>
+    /// <summary>
+    /// When the bytes that wait are a request unless more come; <see cref="Instant.Forever"/> if time changes nothing.
+    /// </summary>
     Instant Deadline { get; }
 
     /// <summary>Takes the next bytes of the connection.</summary>

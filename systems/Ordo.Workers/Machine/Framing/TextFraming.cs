@@ -6,15 +6,19 @@ namespace Ordo.Workers.Machine.Framing;
 
 /// <summary>Numbers as decimal text (specs/s05 §2).</summary>
 /// <remarks>
-/// Existing clients end a number by sending nothing more; so a request is complete at white space, at the end of the connection, or when
-/// nothing more has come for <see cref="Quiet"/>.
+/// Existing clients end a number by sending nothing more; so a request is complete at white space, at the end of the
+/// connection, or when nothing more has come for <see cref="Quiet"/>.
 /// </remarks>
 internal sealed class TextFraming : IRequestFraming
 {
-    /// <summary>The least silence that the specification asks for, because each number of such a client waits so long.</summary>
+    /// <summary>
+    /// The least silence that the specification asks for, because each number of such a client waits so long.
+    /// </summary>
     public static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>The most bytes of a number: 20 hold any of 64 bit with its sign, the others are for zeros in front.</summary>
+    /// <summary>
+    /// The most bytes of a number: 20 hold any of 64 bit with its sign, the others are for zeros in front.
+    /// </summary>
     public const int MaxLength = 64;
 
     private readonly byte[] _pending = new byte[MaxLength];
@@ -60,7 +64,11 @@ internal sealed class TextFraming : IRequestFraming
             return;
         }
 
-        _complete.Enqueue(!_isTooLong && DecimalText.TryParse(_pending.AsSpan(0, _length), out var number) ? new PrimeRequest(number) : PrimeRequest.Invalid);
+        _complete.Enqueue(
+            !_isTooLong && DecimalText.TryParse(_pending.AsSpan(0, _length), out var number)
+                ? new PrimeRequest(number)
+                : PrimeRequest.Invalid
+        );
         (_length, _isTooLong) = (0, false);
     }
 

@@ -3,11 +3,15 @@ using Ordo.Machine;
 
 namespace Ordo.Workers.Machine.Lines;
 
-/// <summary>Writes texts in protobuf's text format (protobuf.dev, "Text Format Language Specification", String Literals).</summary>
+/// <summary>
+/// Writes texts in protobuf's text format (protobuf.dev, "Text Format Language Specification", String Literals).
+/// </summary>
 /// <remarks>What is not ASCII is left as it is.</remarks>
 internal static class ProtobufText
 {
-    /// <summary>The text in quotes; control characters are <c>\n</c>, <c>\r</c>, <c>\t</c> or three octal digits for each byte.</summary>
+    /// <summary>
+    /// The text in quotes; control characters are <c>\n</c>, <c>\r</c>, <c>\t</c> or three octal digits for each byte.
+    /// </summary>
     public static string Quote(string text)
     {
         var quoted = new StringBuilder(text.Length + 2).Append('"');

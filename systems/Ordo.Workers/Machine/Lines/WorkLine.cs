@@ -3,9 +3,7 @@ namespace Ordo.Workers.Machine.Lines;
 /// <summary>What a line of the client of gRPC asks for (specs/s07 §4).</summary>
 internal abstract record WorkLine
 {
-    private WorkLine()
-    {
-    }
+    private WorkLine() { }
 
     public sealed record Nothing : WorkLine;
 

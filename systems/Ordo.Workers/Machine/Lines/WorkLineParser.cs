@@ -2,7 +2,9 @@ using Ordo.Workers.Machine.Arithmetic;
 
 namespace Ordo.Workers.Machine.Lines;
 
-/// <summary>Reads lines of the gRPC client: a text is all behind one blank after the word, numbers stand between any blanks.</summary>
+/// <summary>
+/// Reads lines of the gRPC client: a text is all behind one blank after the word, numbers stand between any blanks.
+/// </summary>
 internal static class WorkLineParser
 {
     private const string Commands = "There is: reverse <text>, split <text>, isprime <number> …, exit";

@@ -6,18 +6,20 @@ namespace Ordo.Workers.Machine.Texts;
 /// <summary>What is done to texts (specs/s07 §3).</summary>
 internal static class TextWork
 {
-    /// <summary>The text backwards, by code points: a character of two units stays whole, and half of one stays what it is.</summary>
+    /// <summary>
+    /// The text backwards, by code points: a character of two units stays whole, and half of one stays what it is.
+    /// </summary>
     public static string Reverse(string text) => string.Create(text.Length, text, static (reversed, text) =>
-    {
-        var left = reversed.Length;
-        for (var at = 0; at < text.Length;)
         {
-            var length = Rune.TryGetRuneAt(text, at, out var rune) ? rune.Utf16SequenceLength : 1;
-            left -= length;
-            text.AsSpan(at, length).CopyTo(reversed[left..]);
-            at += length;
-        }
-    });
+            var left = reversed.Length;
+            for (var at = 0; at < text.Length; )
+            {
+                var length = Rune.TryGetRuneAt(text, at, out var rune) ? rune.Utf16SequenceLength : 1;
+                left -= length;
+                text.AsSpan(at, length).CopyTo(reversed[left..]);
+                at += length;
+            }
+        });
 
     /// <summary>The parts between the delimiters, empty ones among them; an empty text is one empty part.</summary>
     /// <returns>False for an empty delimiter, which is between any two characters and nowhere.</returns>

@@ -56,11 +56,21 @@ public sealed class ComparisonTests
         var node = ring.Grow(1)[0];
         for (var i = 0; i < 5_000; i++)
         {
-            node.Machine.Store.Merge(Entry.After(null, new EntryName(RingSpace.Sha1.PlaceOf($"{i}"), $"{i}"), new string('x', 1000), (ulong)i + 1, 0), default);
+            node.Machine.Store.Merge(
+                Entry.After(
+                    null,
+                    new EntryName(RingSpace.Sha1.PlaceOf($"{i}"), $"{i}"),
+                    new string('x', 1000),
+                    (ulong)i + 1,
+                    0
+                ),
+                default
+            );
         }
 
         var largest = 0;
-        ring.World.Network.OnSent = envelope => largest = Math.Max(largest, envelope.Message is Hold hold ? hold.Entries.Sum(entry => entry.Size) : 0);
+        ring.World.Network.OnSent = envelope =>
+            largest = Math.Max(largest, envelope.Message is Hold hold ? hold.Entries.Sum(entry => entry.Size) : 0);
         var joined = ring.Join(node);
         ring.Settle();
         Assert.Equal((5_000, 5_000), (node.Machine.Store.Texts, joined.Machine.Store.Texts));

@@ -6,7 +6,10 @@ using Ordo.Machine;
 
 namespace Ordo.Chord.Tests.Machine.Keys;
 
-/// <summary>The store of a node: the newer state wins in whatever order states come, and ways round the ring are cut where they should be.</summary>
+/// <summary>
+/// The store of a node: the newer state wins in whatever order states come, and ways round the ring are cut where they
+/// should be.
+/// </summary>
 public sealed class KeyStoreTests
 {
     private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
@@ -18,50 +21,68 @@ public sealed class KeyStoreTests
         from text in Gen.Elements("x", "yy", null)
         from counter in Gen.Choose(1, 5)
         from stamp in Gen.Choose(1, 3)
-        select new Entry(new EntryName(Four.FromNumber(place), key), text, new EntryVersion((ulong)counter, (ulong)stamp), []);
+        select new Entry(
+            new EntryName(Four.FromNumber(place), key),
+            text,
+            new EntryVersion((ulong)counter, (ulong)stamp),
+            []
+        );
 
     [Fact]
-    public void The_store_holds_what_a_plain_model_holds() => Prop.ForAll(Entries.ListOf().ToArbitrary(), entries =>
-    {
-        var store = new KeyStore(Retention);
-        var model = new Dictionary<EntryName, Entry>();
-        foreach (var entry in entries)
-        {
-            var stays = store.Merge(entry, default);
-            var known = model.TryGetValue(entry.Name, out var old) && old.Version >= entry.Version;
-            Assert.Equal(known && old!.Version > entry.Version, stays is not null);
-            if (!known)
+    public void The_store_holds_what_a_plain_model_holds() =>
+        Prop.ForAll(Entries.ListOf().ToArbitrary(), entries =>
             {
-                model[entry.Name] = entry;
-            }
-        }
+                var store = new KeyStore(Retention);
+                var model = new Dictionary<EntryName, Entry>();
+                foreach (var entry in entries)
+                {
+                    var stays = store.Merge(entry, default);
+                    var known = model.TryGetValue(entry.Name, out var old) && old.Version >= entry.Version;
+                    Assert.Equal(known && old!.Version > entry.Version, stays is not null);
+                    if (!known)
+                    {
+                        model[entry.Name] = entry;
+                    }
+                }
 
-        Assert.Equal(model.Count, store.Count);
-        Assert.Equal(model.Values.Count(entry => !entry.IsRemoved), store.Texts);
-        Assert.Equal(model.Values.Sum(entry => (long)entry.Size), store.Bytes);
-        for (var from = 0; from < 16; from++)
-        {
-            for (var to = 0; to < 16; to++)
-            {
-                var (start, end) = (Four.FromNumber(from), Four.FromNumber(to));
-                var expected = model.Values.Where(entry => entry.Name.Place.IsIn(start, end)).OrderBy(entry => Way(entry.Name.Place, start)).ThenBy(entry => entry.Name.Key, StringComparer.Ordinal);
-                Assert.Equal(expected.Select(entry => entry.Name), store.In(start, end).Select(entry => entry.Name));
-            }
-        }
-    }).CheckWithTestSeed();
+                Assert.Equal(model.Count, store.Count);
+                Assert.Equal(model.Values.Count(entry => !entry.IsRemoved), store.Texts);
+                Assert.Equal(model.Values.Sum(entry => (long)entry.Size), store.Bytes);
+                for (var from = 0; from < 16; from++)
+                {
+                    for (var to = 0; to < 16; to++)
+                    {
+                        var (start, end) = (Four.FromNumber(from), Four.FromNumber(to));
+                        var expected = model
+                            .Values.Where(entry => entry.Name.Place.IsIn(start, end))
+                            .OrderBy(entry => Way(entry.Name.Place, start))
+                            .ThenBy(entry => entry.Name.Key, StringComparer.Ordinal);
+                        Assert.Equal(
+                            expected.Select(entry => entry.Name),
+                            store.In(start, end).Select(entry => entry.Name)
+                        );
+                    }
+                }
+            })
+            .CheckWithTestSeed();
 
     [Fact]
-    public void The_order_in_which_states_come_does_not_matter() => Prop.ForAll(Entries.ListOf().ToArbitrary(), entries =>
-    {
-        // Two different states with the same version do not exist.
-        var unique = entries.DistinctBy(entry => (entry.Name, entry.Version)).ToList();
-        var (one, other) = (new KeyStore(Retention), new KeyStore(Retention));
-        unique.ForEach(entry => one.Merge(entry, default));
-        unique.Reverse();
-        unique.ForEach(entry => other.Merge(entry, default));
-        Assert.Equal(one.All().Select(entry => (entry.Name, entry.Text, entry.Version)), other.All().Select(entry => (entry.Name, entry.Text, entry.Version)));
-        Assert.Equal(one.DigestOf(RingId.Zero, RingId.Zero), other.DigestOf(RingId.Zero, RingId.Zero));
-    }).CheckWithTestSeed();
+    public void The_order_in_which_states_come_does_not_matter() =>
+        Prop.ForAll(Entries.ListOf().ToArbitrary(), entries =>
+            {
+                // Two different states with the same version do not exist.
+                var unique = entries.DistinctBy(entry => (entry.Name, entry.Version)).ToList();
+                var (one, other) = (new KeyStore(Retention), new KeyStore(Retention));
+                unique.ForEach(entry => one.Merge(entry, default));
+                unique.Reverse();
+                unique.ForEach(entry => other.Merge(entry, default));
+                Assert.Equal(
+                    one.All().Select(entry => (entry.Name, entry.Text, entry.Version)),
+                    other.All().Select(entry => (entry.Name, entry.Text, entry.Version))
+                );
+                Assert.Equal(one.DigestOf(RingId.Zero, RingId.Zero), other.DigestOf(RingId.Zero, RingId.Zero));
+            })
+            .CheckWithTestSeed();
 
     [Theory]
     [InlineData(1UL << 62)]
@@ -105,7 +126,10 @@ public sealed class KeyStoreTests
             var parts = Parts.Of(from, to);
             Assert.Equal((from, to), (parts[0].From, parts[^1].To));
             var place = Any(random);
-            Assert.Equal(place.IsIn(from, to) ? 1 : 0, parts.Count(part => part.From != part.To && place.IsIn(part.From, part.To)));
+            Assert.Equal(
+                place.IsIn(from, to) ? 1 : 0,
+                parts.Count(part => part.From != part.To && place.IsIn(part.From, part.To))
+            );
             for (var j = 1; j < parts.Count; j++)
             {
                 Assert.Equal(parts[j - 1].To, parts[j].From);
@@ -113,7 +137,8 @@ public sealed class KeyStoreTests
         }
     }
 
-    private static RingId Any(SeededRandom random) => new(new UInt128(random.NextBits(), random.NextBits()), (uint)random.NextBits());
+    private static RingId Any(SeededRandom random) =>
+        new(new UInt128(random.NextBits(), random.NextBits()), (uint)random.NextBits());
 
     /// <summary>The start itself is a whole turn away.</summary>
     private static RingId Way(RingId place, RingId start) => place - start - new RingId(0, 1);

@@ -154,7 +154,9 @@ public sealed class FailureDetectorTests
 
     private void Answer() => Assert.Null(Ask(new ProbeOutcome.Told(24)));
 
-    /// <summary>Waits for the node's turn, within the time in which a process does not count as standing still.</summary>
+    /// <summary>
+    /// Waits for the node's turn, within the time in which a process does not count as standing still.
+    /// </summary>
     private string? Ask(ProbeOutcome outcome, double seconds = 0)
     {
         while (!Due().Contains(24))

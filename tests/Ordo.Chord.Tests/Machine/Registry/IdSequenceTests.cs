@@ -9,7 +9,17 @@ public sealed class IdSequenceTests
     public void The_generator_gives_the_numbers_of_the_seed_zero()
     {
         var generator = new Mt19937(0);
-        uint[] expected = [0xd82c07cd, 0x629f6fbe, 0xc2094cac, 0xe3e70682, 0x6baa9455, 0x0a5d2f34, 0x42485e3a, 0xf728b4fa];
+        uint[] expected =
+        [
+            0xd82c07cd,
+            0x629f6fbe,
+            0xc2094cac,
+            0xe3e70682,
+            0x6baa9455,
+            0x0a5d2f34,
+            0x42485e3a,
+            0xf728b4fa,
+        ];
         Assert.Equal(expected, expected.Select(_ => generator.Next()));
     }
 
@@ -57,11 +67,15 @@ public sealed class IdSequenceTests
 
         var again = IdSequence.At(5, ids.Position);
         Assert.Equal(ids.Position, again.Position);
-        Assert.Equal(Enumerable.Range(0, 100).Select(_ => ids.Next()).ToList(), Enumerable.Range(0, 100).Select(_ => again.Next()).ToList());
+        Assert.Equal(
+            Enumerable.Range(0, 100).Select(_ => ids.Next()).ToList(),
+            Enumerable.Range(0, 100).Select(_ => again.Next()).ToList()
+        );
     }
 
     [Theory]
     [InlineData(0)]
     [InlineData(32)]
-    public void A_ring_has_1_to_31_bits(int bits) => Assert.Throws<ArgumentOutOfRangeException>(() => new IdSequence(bits));
+    public void A_ring_has_1_to_31_bits(int bits) =>
+        Assert.Throws<ArgumentOutOfRangeException>(() => new IdSequence(bits));
 }

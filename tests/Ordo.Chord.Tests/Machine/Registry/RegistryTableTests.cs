@@ -63,9 +63,10 @@ public sealed class RegistryTableTests
         var table = RegistryTable.Empty(bits);
         for (var step = 0; step < 400; step++)
         {
-            table = table.IsFull || (table.Nodes.Count > 1 && random.Next(3) == 0)
-                ? table.Without(table.Nodes[random.Next(table.Nodes.Count)].Id)!
-                : table.With(ids, $"h:{step + 1}", out _);
+            table =
+                table.IsFull || (table.Nodes.Count > 1 && random.Next(3) == 0)
+                    ? table.Without(table.Nodes[random.Next(table.Nodes.Count)].Id)!
+                    : table.With(ids, $"h:{step + 1}", out _);
             var node = table.Nodes[random.Next(table.Nodes.Count)];
             Assert.Equal(Walk(table, node.Id + 1, +1), table.SuccessorOf(node));
             Assert.Equal(Walk(table, node.Id - 1, -1), table.PredecessorOf(node));

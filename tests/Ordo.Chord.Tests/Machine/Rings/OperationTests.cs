@@ -81,9 +81,18 @@ public sealed class OperationTests
         Assert.Equal(OutcomeKind.Refused, ring.Do(ring.World.Add("10.9.9.9:1"), OperationKind.Get, "a").Kind);
         var node = ring.World.Add();
         node.Create();
-        Assert.Equal(OutcomeKind.Refused, ring.Do(node, OperationKind.Save, new string('k', ChordOptions.MaxKeyBytes + 1), "").Kind);
-        Assert.Equal(OutcomeKind.Refused, ring.Do(node, OperationKind.Save, "a", new string('t', ChordOptions.MaxTextBytes + 1)).Kind);
-        Assert.Equal(OutcomeKind.Done, ring.Do(node, OperationKind.Save, "", new string('t', ChordOptions.MaxTextBytes)).Kind);
+        Assert.Equal(
+            OutcomeKind.Refused,
+            ring.Do(node, OperationKind.Save, new string('k', ChordOptions.MaxKeyBytes + 1), "").Kind
+        );
+        Assert.Equal(
+            OutcomeKind.Refused,
+            ring.Do(node, OperationKind.Save, "a", new string('t', ChordOptions.MaxTextBytes + 1)).Kind
+        );
+        Assert.Equal(
+            OutcomeKind.Done,
+            ring.Do(node, OperationKind.Save, "", new string('t', ChordOptions.MaxTextBytes)).Kind
+        );
     }
 
     [Fact]

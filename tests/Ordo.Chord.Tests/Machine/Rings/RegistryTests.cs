@@ -7,7 +7,10 @@ namespace Ordo.Chord.Tests.Machine.Rings;
 /// <summary>Rings whose table comes from a registry (specs/s08).</summary>
 public sealed class RegistryTests
 {
-    /// <summary>A newcomer hardly gets on, and hears others too late or not at all: whoever asks for a key of its range waits, and is never told that it does not exist.</summary>
+    /// <summary>
+    /// A newcomer hardly gets on, and hears others too late or not at all: whoever asks for a key of its range waits,
+    /// and is never told that it does not exist.
+    /// </summary>
     [Theory]
     [InlineData(100, true)]
     [InlineData(400, true)]
@@ -33,16 +36,28 @@ public sealed class RegistryTests
             var newcomer = ring.World.Add(id: AnyPlace(ring.World));
             newcomer.Host.Lag = TimeSpan.FromMilliseconds(lagMs);
             registry.Register(newcomer, hearsOthers);
-            ring.World.Events.After(TimeSpan.FromSeconds(4), () => (newcomer.Host.Lag, registry.Deaf) = (TimeSpan.Zero, null));
+            ring.World.Events.After(TimeSpan.FromSeconds(4), () =>
+                (newcomer.Host.Lag, registry.Deaf) = (TimeSpan.Zero, null)
+            );
 
             var wrong = new List<string>();
-            for (var until = ring.World.Now + TimeSpan.FromSeconds(8); ring.World.Now < until; ring.World.Run(TimeSpan.FromMilliseconds(200)))
+            for (
+                var until = ring.World.Now + TimeSpan.FromSeconds(8);
+                ring.World.Now < until;
+                ring.World.Run(TimeSpan.FromMilliseconds(200))
+            )
             {
                 foreach (var key in keys)
                 {
                     foreach (var node in nodes)
                     {
-                        node.Submit(OperationKind.Get, key, null, outcome => wrong.AddRange(outcome.Kind == OutcomeKind.Absent ? [$"seed {seed}, {ring.World.Now}: '{key}' {outcome}"] : []));
+                        node.Submit(OperationKind.Get, key, null, outcome =>
+                            wrong.AddRange(
+                                outcome.Kind == OutcomeKind.Absent
+                                    ? [$"seed {seed}, {ring.World.Now}: '{key}' {outcome}"]
+                                    : []
+                            )
+                        );
                     }
                 }
             }

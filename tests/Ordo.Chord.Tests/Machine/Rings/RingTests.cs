@@ -27,7 +27,10 @@ public sealed class RingTests
         var ring = new SmallWorld();
         var nodes = ring.Grow(2);
         var keys = ring.Save(nodes[1], 20);
-        Assert.Equal((nodes[1].Self, nodes[1].Self), (nodes[0].Machine.Table.Predecessor, nodes[0].Machine.Table.Successor));
+        Assert.Equal(
+            (nodes[1].Self, nodes[1].Self),
+            (nodes[0].Machine.Table.Predecessor, nodes[0].Machine.Table.Successor)
+        );
         ring.World.Kill(nodes[0].Host, refuses: false);
         ring.Settle();
         ring.AssertAllThere(nodes[1], keys);
@@ -58,7 +61,8 @@ public sealed class RingTests
         Assert.True(owned > 0, "the node has a range without keys: choose another seed");
         Assert.Equal(300L * replicas, ring.World.Nodes().Sum(node => node.Machine.Store.Texts));
 
-        // Its own range comes from the node behind it, the copies that it holds come from their owners, and whoever holds too many copies from now on offers each of them once to its owner.
+        // Its own range comes from the node behind it, the copies that it holds come from their owners, and whoever
+        // holds too many copies from now on offers each of them once to its owner.
         var copies = (int)joined.Machine.Store.Texts - owned;
         Assert.Equal(owned, fetched);
         Assert.Equal(copies + owned + copies, given);
@@ -81,7 +85,13 @@ public sealed class RingTests
         foreach (var node in nodes.GetRange(1, 4))
         {
             node.Leave();
-            Assert.True(ring.World.RunUntil(() => node.Machine.Standing == Standing.Gone, TimeSpan.FromSeconds(5), TimeSpan.FromMilliseconds(10)));
+            Assert.True(
+                ring.World.RunUntil(
+                    () => node.Machine.Standing == Standing.Gone,
+                    TimeSpan.FromSeconds(5),
+                    TimeSpan.FromMilliseconds(10)
+                )
+            );
             ring.World.Kill(node.Host, refuses: true);
             ring.AssertAllThere(nodes[0], keys);
         }
@@ -96,9 +106,20 @@ public sealed class RingTests
         var nodes = ring.Grow(6);
         var keys = ring.Save(nodes[0], 200);
         var sorted = new RingView(ring.World).Nodes;
-        var leaving = Enumerable.Range(0, sorted.Count).Select(i => sorted[i]).Where(node => node != nodes[0]).Take(3).ToList();
+        var leaving = Enumerable
+            .Range(0, sorted.Count)
+            .Select(i => sorted[i])
+            .Where(node => node != nodes[0])
+            .Take(3)
+            .ToList();
         leaving.ForEach(node => node.Leave());
-        Assert.True(ring.World.RunUntil(() => leaving.TrueForAll(node => node.Machine.Standing == Standing.Gone), TimeSpan.FromSeconds(10), TimeSpan.FromMilliseconds(10)));
+        Assert.True(
+            ring.World.RunUntil(
+                () => leaving.TrueForAll(node => node.Machine.Standing == Standing.Gone),
+                TimeSpan.FromSeconds(10),
+                TimeSpan.FromMilliseconds(10)
+            )
+        );
         leaving.ForEach(node => ring.World.Kill(node.Host, refuses: true));
         ring.Settle();
         ring.AssertAllThere(nodes[0], keys);
@@ -234,7 +255,9 @@ public sealed class RingTests
         }
 
         PerfectRing.Place(ring.World, [.. places.Select((place, i) => ring.World.Add(id: place))]);
-        Assert.Null(ring.Problem is { } problem && !problem.Contains("settled", StringComparison.Ordinal) ? problem : null);
+        Assert.Null(
+            ring.Problem is { } problem && !problem.Contains("settled", StringComparison.Ordinal) ? problem : null
+        );
         LookupsFindOwners.Check(ring.World, random, 20);
         ring.World.Run(TimeSpan.FromSeconds(60));
         LookupsFindOwners.Check(ring.World, random, 20);

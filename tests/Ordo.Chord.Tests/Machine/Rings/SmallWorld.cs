@@ -18,7 +18,9 @@ internal sealed class SmallWorld(ChordOptions? options = null, ulong seed = 1)
         get
         {
             var ring = new RingView(World);
-            return new OneRing().Problem(ring) ?? new OrderedSuccessorLists().Problem(ring) ?? new KeysOnTheirHolders().Problem(ring);
+            return new OneRing().Problem(ring)
+                ?? new OrderedSuccessorLists().Problem(ring)
+                ?? new KeysOnTheirHolders().Problem(ring);
         }
     }
 
@@ -44,7 +46,11 @@ internal sealed class SmallWorld(ChordOptions? options = null, ulong seed = 1)
     }
 
     /// <summary>Waits until the ring is whole and every key is where it belongs.</summary>
-    public void Settle() => Assert.True(World.RunUntil(() => Problem is null && World.Nodes().TrueForAll(node => node.IsOnRing), Limit, Step), Problem ?? "somebody is on no ring");
+    public void Settle() =>
+        Assert.True(
+            World.RunUntil(() => Problem is null && World.Nodes().TrueForAll(node => node.IsOnRing), Limit, Step),
+            Problem ?? "somebody is on no ring"
+        );
 
     /// <summary>Does an operation and waits for its outcome.</summary>
     public Outcome Do(SimNode at, OperationKind kind, string key, string? text = null)
@@ -74,7 +80,10 @@ internal sealed class SmallWorld(ChordOptions? options = null, ulong seed = 1)
     {
         for (var i = 0; i < keys.Count; i++)
         {
-            Assert.Equal((OutcomeKind.Done, $"text {i}"), (Do(at, OperationKind.Get, keys[i]) is var got ? (got.Kind, got.Text) : default));
+            Assert.Equal(
+                (OutcomeKind.Done, $"text {i}"),
+                (Do(at, OperationKind.Get, keys[i]) is var got ? (got.Kind, got.Text) : default)
+            );
         }
     }
 

@@ -9,8 +9,9 @@ using Ordo.Storage;
 namespace Ordo.Node.Tests.Directories;
 
 /// <summary>
-/// Directories of three members as the first release left them, on the 19th of December 2026: 2 500 keyed ids of <c>invoices</c>, and <c>tickets</c> from 100 in steps of 10 with one id taken in a session and one with a key,
-/// in a snapshot and the log behind it.
+/// Directories of three members as the first release left them, on the 19th of December 2026: 2 500 keyed ids of
+/// <c>invoices</c>, and <c>tickets</c> from 100 in steps of 10 with one id taken in a session and one with a key, in a
+/// snapshot and the log behind it.
 /// </summary>
 public sealed class OlderDirectoryTests
 {
@@ -24,7 +25,11 @@ public sealed class OlderDirectoryTests
         Assert.True(identity.Started);
         Assert.Empty(identity.Starts);
 
-        var trio = new Trio(identity.Roster!.Cluster, disks, AnHourLater - DateTimeOffset.FromUnixTimeMilliseconds(Trio.Today));
+        var trio = new Trio(
+            identity.Roster!.Cluster,
+            disks,
+            AnHourLater - DateTimeOffset.FromUnixTimeMilliseconds(Trio.Today)
+        );
         trio.RunUntil(() => !trio.Leader.IsNone);
         Assert.Equal((2500, true), Asked(trio, new NextCommand("invoices", Key: "order-2500")));
         Assert.Equal((7, true), Asked(trio, new NextCommand("invoices", Key: "order-7")));
@@ -54,7 +59,12 @@ public sealed class OlderDirectoryTests
             {
                 var content = new MemoryStream();
                 data.CopyTo(content);
-                disks[new MemberId(int.Parse(member["member-".Length..], System.Globalization.CultureInfo.InvariantCulture))].Plant(name, content.ToArray());
+                disks[
+                    new MemberId(
+                        int.Parse(member["member-".Length..], System.Globalization.CultureInfo.InvariantCulture)
+                    )
+                ]
+                    .Plant(name, content.ToArray());
             }
         }
 

@@ -12,24 +12,30 @@ public sealed class MessageCodecTests
     private static readonly Term Term = new(7);
 
     public static TheoryData<PeerMessage> Messages() =>
-    [
-        new PreVoteRequest(Term, new LogIndex(9), new Term(6)),
-        new PreVoteReply(Term, Granted: true),
-        new VoteRequest(Term, new LogIndex(long.MaxValue), new Term(6), Transfer: true),
-        new VoteReply(Term, Granted: false),
-        new AppendAccepted(Term, new LogIndex(300)),
-        new AppendRejected(Term, new LogIndex(300), new LogIndex(2), new Term(1)),
-        new Heartbeat(Term, new LogIndex(128), 5),
-        new HeartbeatReply(Term, 5, new LogIndex(128), new LogIndex(127)),
-        new CommitNotice(Term, new LogIndex(1)),
-        new ReadIndexRequest(Term, 77),
-        new ReadIndexReply(Term, 77, new LogIndex(4)),
-        new SnapshotProgress(Term, new LogIndex(4), 1 << 20),
-        new TimeoutNow(Term),
-        new ForwardRefused(3, 14, Missing: true, Reason: null),
-        new ForwardRefused(3, 14, Missing: false, Reason: "The disk is full."),
-        new MemberStatus(OrderRole.Leader, new LogIndex(5), new AgeWord(1_790_812_800_000, IsConfirmed: true), new Incarnation(1UL << 40, 9), new StateHash(ulong.MaxValue, 1)),
-    ];
+        [
+            new PreVoteRequest(Term, new LogIndex(9), new Term(6)),
+            new PreVoteReply(Term, Granted: true),
+            new VoteRequest(Term, new LogIndex(long.MaxValue), new Term(6), Transfer: true),
+            new VoteReply(Term, Granted: false),
+            new AppendAccepted(Term, new LogIndex(300)),
+            new AppendRejected(Term, new LogIndex(300), new LogIndex(2), new Term(1)),
+            new Heartbeat(Term, new LogIndex(128), 5),
+            new HeartbeatReply(Term, 5, new LogIndex(128), new LogIndex(127)),
+            new CommitNotice(Term, new LogIndex(1)),
+            new ReadIndexRequest(Term, 77),
+            new ReadIndexReply(Term, 77, new LogIndex(4)),
+            new SnapshotProgress(Term, new LogIndex(4), 1 << 20),
+            new TimeoutNow(Term),
+            new ForwardRefused(3, 14, Missing: true, Reason: null),
+            new ForwardRefused(3, 14, Missing: false, Reason: "The disk is full."),
+            new MemberStatus(
+                OrderRole.Leader,
+                new LogIndex(5),
+                new AgeWord(1_790_812_800_000, IsConfirmed: true),
+                new Incarnation(1UL << 40, 9),
+                new StateHash(ulong.MaxValue, 1)
+            ),
+        ];
 
     [Theory]
     [MemberData(nameof(Messages))]
@@ -45,7 +51,10 @@ public sealed class MessageCodecTests
         ];
         var request = new AppendRequest(Term, new LogIndex(10), new Term(2), new LogIndex(9), entries);
         var read = Assert.IsType<AppendRequest>(RoundTrip(request));
-        Assert.Equal((request.Previous, request.PreviousTerm, request.Commit), (read.Previous, read.PreviousTerm, read.Commit));
+        Assert.Equal(
+            (request.Previous, request.PreviousTerm, request.Commit),
+            (read.Previous, read.PreviousTerm, read.Commit)
+        );
         Assert.Equal(entries.Select(Shape), read.Entries.ToArray().Select(Shape));
 
         static (LogIndex, Term, EntryKind, string) Shape(Entry entry) =>
@@ -55,10 +64,14 @@ public sealed class MessageCodecTests
     [Fact]
     public void Commands_and_chunks_come_back_byte_by_byte()
     {
-        var forwarded = Assert.IsType<ForwardedCommands>(RoundTrip(new ForwardedCommands(2, 5, [new byte[] { 9 }, Array.Empty<byte>()])));
+        var forwarded = Assert.IsType<ForwardedCommands>(
+            RoundTrip(new ForwardedCommands(2, 5, [new byte[] { 9 }, Array.Empty<byte>()]))
+        );
         Assert.Equal((2UL, 5UL, 2), (forwarded.Boot, forwarded.First, forwarded.Commands.Count));
         Assert.Equal([9], forwarded.Commands[0].ToArray());
-        var chunk = Assert.IsType<SnapshotChunk>(RoundTrip(new SnapshotChunk(Term, new LogIndex(4), new Term(3), 2, 5, new byte[] { 1, 2, 3 })));
+        var chunk = Assert.IsType<SnapshotChunk>(
+            RoundTrip(new SnapshotChunk(Term, new LogIndex(4), new Term(3), 2, 5, new byte[] { 1, 2, 3 }))
+        );
         Assert.Equal([1, 2, 3], chunk.Bytes.ToArray());
         Assert.Equal((2L, 5L), (chunk.Offset, chunk.Total));
     }

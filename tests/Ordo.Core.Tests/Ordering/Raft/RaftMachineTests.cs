@@ -3,7 +3,9 @@ using Ordo.Ordering.Raft;
 
 namespace Ordo.Ordering.Tests.Raft;
 
-/// <summary>What no trace of well-behaved machines can show: messages that nobody of ours sends, and invariants that are broken.</summary>
+/// <summary>
+/// What no trace of well-behaved machines can show: messages that nobody of ours sends, and invariants that are broken.
+/// </summary>
 public sealed class RaftMachineTests
 {
     private static readonly MemberId One = new(1);
@@ -17,7 +19,11 @@ public sealed class RaftMachineTests
         // Figure 2, AppendEntries receiver 5. Entries 3 and 4 agree with nothing that this leader has shown.
         var machine = Follower(1, 1, 1, 1);
 
-        machine.Receive(Two, new AppendRequest(new Term(2), new LogIndex(1), new Term(1), new LogIndex(4), new[] { At(2, 1) }), Start);
+        machine.Receive(
+            Two,
+            new AppendRequest(new Term(2), new LogIndex(1), new Term(1), new LogIndex(4), new[] { At(2, 1) }),
+            Start
+        );
 
         Assert.Equal(new LogIndex(2), machine.CommitIndex);
         Assert.Equal(new LogIndex(4), machine.LastIndex);
@@ -49,7 +55,12 @@ public sealed class RaftMachineTests
     [Fact]
     public void Who_votes_alone_waits_for_nobody_before_it_campaigns()
     {
-        var machine = new RaftMachine(Options(One), new RaftRecovery(new Term(3), MemberId.None, default, default, default, default), seed: 1, Start);
+        var machine = new RaftMachine(
+            Options(One),
+            new RaftRecovery(new Term(3), MemberId.None, default, default, default, default),
+            seed: 1,
+            Start
+        );
         Assert.Equal(Start, machine.NextTimer);
         machine.Tick(Start);
         Assert.Equal((RaftRole.Candidate, new Term(4)), (machine.Role, machine.Term));
@@ -63,18 +74,22 @@ public sealed class RaftMachineTests
         var machine = Follower(1);
         machine.Receive(Two, new Heartbeat(new Term(2), default, 1), Start);
 
-        Assert.Throws<OrderInvariantException>(() => machine.Receive(Three, new Heartbeat(new Term(2), default, 1), Start));
+        Assert.Throws<OrderInvariantException>(() =>
+            machine.Receive(Three, new Heartbeat(new Term(2), default, 1), Start)
+        );
     }
 
     [Fact]
     public void Replacing_a_committed_entry_stops_the_member()
     {
-        // No leader leaves out what follows a committed entry and then sends another one in its place; memory that lies may.
+        // No leader leaves out what follows a committed entry and then sends another one in its place; memory that lies
+        // may.
         var machine = Follower(1, 1);
         machine.Receive(Two, Append(2, behind: 2, behindTerm: 1, commit: 2), Start);
 
-        Assert.Throws<OrderInvariantException>(
-            () => machine.Receive(Three, Append(3, behind: 0, behindTerm: 0, commit: 2, At(1, 1), At(2, 1), At(2, 3)), Start));
+        Assert.Throws<OrderInvariantException>(() =>
+            machine.Receive(Three, Append(3, behind: 0, behindTerm: 0, commit: 2, At(1, 1), At(2, 1), At(2, 3)), Start)
+        );
     }
 
     [Fact]
@@ -84,7 +99,10 @@ public sealed class RaftMachineTests
     [Theory]
     [InlineData(2, 2)] // Its log has another entry where this one's is committed,
     [InlineData(1, 1)] // or sends one.
-    public void A_leader_that_votes_of_forgetful_members_made_stops_the_member_that_knows_better(long behind, long behindTerm)
+    public void A_leader_that_votes_of_forgetful_members_made_stops_the_member_that_knows_better(
+        long behind,
+        long behindTerm
+    )
     {
         var machine = Restarted(commit: 2, 1, 1, 1);
 
@@ -98,7 +116,9 @@ public sealed class RaftMachineTests
     {
         var machine = Follower(1);
 
-        Assert.Throws<OrderInvariantException>(() => machine.Receive(Two, new Heartbeat(new Term(2), new LogIndex(7), 1), Start)); // What this member acknowledged is gone.
+        Assert.Throws<OrderInvariantException>(() =>
+            machine.Receive(Two, new Heartbeat(new Term(2), new LogIndex(7), 1), Start)
+        ); // What this member acknowledged is gone.
     }
 
     [Fact]
@@ -132,7 +152,10 @@ public sealed class RaftMachineTests
 
         machine.Persisted(batch.Mark);
 
-        Assert.Equal([(Two, new HeartbeatReply(new Term(2), 4, default, default))], machine.Collect(diskIdle: true).Messages);
+        Assert.Equal(
+            [(Two, new HeartbeatReply(new Term(2), 4, default, default))],
+            machine.Collect(diskIdle: true).Messages
+        );
     }
 
     private static RaftMachine Follower(params long[] terms) => Restarted(commit: 0, terms);
@@ -140,20 +163,27 @@ public sealed class RaftMachineTests
     private static RaftMachine Restarted(long commit, params long[] terms)
     {
         var entries = terms.Select((term, place) => At(place + 1, term)).ToArray();
-        return new RaftMachine(Options(One, Two, Three), new RaftRecovery(new Term(1), MemberId.None, default, default, entries, new LogIndex(commit)), seed: 1, Start);
+        return new RaftMachine(
+            Options(One, Two, Three),
+            new RaftRecovery(new Term(1), MemberId.None, default, default, entries, new LogIndex(commit)),
+            seed: 1,
+            Start
+        );
     }
 
-    private static RaftOptions Options(params MemberId[] voters) => new()
-    {
-        Self = One,
-        Voters = voters,
-        ElectionTimeoutMin = TimeSpan.FromMilliseconds(300),
-        ElectionTimeoutMax = TimeSpan.FromMilliseconds(600),
-        HeartbeatInterval = TimeSpan.FromMilliseconds(50),
-    };
+    private static RaftOptions Options(params MemberId[] voters) =>
+        new()
+        {
+            Self = One,
+            Voters = voters,
+            ElectionTimeoutMin = TimeSpan.FromMilliseconds(300),
+            ElectionTimeoutMax = TimeSpan.FromMilliseconds(600),
+            HeartbeatInterval = TimeSpan.FromMilliseconds(50),
+        };
 
     private static AppendRequest Append(long term, long behind, long behindTerm, long commit, params Entry[] entries) =>
         new(new Term(term), new LogIndex(behind), new Term(behindTerm), new LogIndex(commit), entries);
 
-    private static Entry At(long index, long term) => new(new LogIndex(index), new Term(term), EntryKind.Command, default);
+    private static Entry At(long index, long term) =>
+        new(new LogIndex(index), new Term(term), EntryKind.Command, default);
 }

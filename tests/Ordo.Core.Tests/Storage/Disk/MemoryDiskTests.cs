@@ -5,8 +5,7 @@ namespace Ordo.Storage.Tests;
 public sealed class MemoryDiskTests
 {
     [Fact]
-    public void What_was_flushed_survives_every_crash() =>
-        Seeds.Run(50, 50, random =>
+    public void What_was_flushed_survives_every_crash() => Seeds.Run(50, 50, random =>
         {
             var disk = new MemoryDisk();
             using (var file = Create(disk, "file"))
@@ -49,8 +48,7 @@ public sealed class MemoryDiskTests
     }
 
     [Fact]
-    public void Of_two_unflushed_writes_to_one_place_the_earlier_never_covers_the_later() =>
-        Seeds.Run(50, 50, random =>
+    public void Of_two_unflushed_writes_to_one_place_the_earlier_never_covers_the_later() => Seeds.Run(50, 50, random =>
         {
             var disk = new MemoryDisk();
             using var file = Create(disk, "file");
@@ -177,8 +175,7 @@ public sealed class MemoryDiskTests
     }
 
     [Fact]
-    public void Content_is_what_a_plain_array_would_hold() =>
-        Seeds.Run(100, 100, random =>
+    public void Content_is_what_a_plain_array_would_hold() => Seeds.Run(100, 100, random =>
         {
             var sparse = new SparseBytes();
             var plain = Array.Empty<byte>();

@@ -2,7 +2,12 @@ namespace Ordo.Storage.Tests;
 
 public sealed class PosixDiskTests
 {
-    private static readonly WalOptions Medium = new() { SegmentBytes = 128 * 1024, MaxPayloadBytes = 60_000, ReserveBytes = 8192 };
+    private static readonly WalOptions Medium = new()
+    {
+        SegmentBytes = 128 * 1024,
+        MaxPayloadBytes = 60_000,
+        ReserveBytes = 8192,
+    };
 
     [Fact]
     public void A_log_on_the_real_disk_comes_back_and_uses_its_segments_again()
@@ -88,7 +93,8 @@ public sealed class PosixDiskTests
         var refusal = Assert.Throws<DirectoryLockedException>(() => StorageLock.Take(new PosixDisk(directory.Path)));
         Assert.Equal(
             $"'{directory.Path}' is in use by another member or process: stop that one first, or choose another directory.",
-            refusal.Message);
+            refusal.Message
+        );
         first.Dispose();
         Assert.True(File.Exists(Path.Combine(directory.Path, StorageLock.FileName)));
         StorageLock.Take(new PosixDisk(directory.Path)).Dispose();
@@ -205,7 +211,9 @@ public sealed class PosixDiskTests
     private sealed class SmallFileSystem(string path) : IDisposable
     {
         public static SmallFileSystem? TryMount(string path, string size) =>
-            Tool.Run("mount", "-t", "tmpfs", "-o", $"size={size}", "none", path) == 0 ? new SmallFileSystem(path) : null;
+            Tool.Run("mount", "-t", "tmpfs", "-o", $"size={size}", "none", path) == 0
+                ? new SmallFileSystem(path)
+                : null;
 
         public void Dispose() => Tool.Run("umount", "--lazy", path);
     }

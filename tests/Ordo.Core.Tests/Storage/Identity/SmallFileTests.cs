@@ -14,12 +14,13 @@ public sealed class SmallFileTests
         }
 
         Assert.Equal(["boot"], disk.List());
-        Assert.Throws<ArgumentOutOfRangeException>(() => SmallFile.Save(disk, "boot", new byte[SmallFile.MaxBytes + 1]));
+        Assert.Throws<ArgumentOutOfRangeException>(() =>
+            SmallFile.Save(disk, "boot", new byte[SmallFile.MaxBytes + 1])
+        );
     }
 
     [Fact]
-    public void After_a_crash_at_any_moment_the_old_or_the_new_content_is_there() =>
-        Seeds.Run(300, 300, random =>
+    public void After_a_crash_at_any_moment_the_old_or_the_new_content_is_there() => Seeds.Run(300, 300, random =>
         {
             var disk = new MemoryDisk();
             SmallFile.Save(disk, "boot", "old"u8);

@@ -3,14 +3,18 @@ using Ordo.Machine;
 namespace Ordo.Storage.Tests;
 
 /// <summary>
-/// Random lives of a log with crashes at random moments, against the simplest model: everything flushed is there, in order; the record that
-/// was on its way may be; nothing else is.
+/// Random lives of a log with crashes at random moments, against the simplest model: everything flushed is there, in
+/// order; the record that was on its way may be; nothing else is.
 /// </summary>
 public sealed class CrashTests
 {
     [Fact]
     public void Crashes_at_random_moments_lose_nothing_flushed_and_invent_nothing() =>
-        Seeds.Run(TestRun.Rounds(defaultTier: 500, higherTiers: 3000), TestRun.Rounds(defaultTier: 500, higherTiers: 1000), random => new Life(random).Run());
+        Seeds.Run(
+            TestRun.Rounds(defaultTier: 500, higherTiers: 3000),
+            TestRun.Rounds(defaultTier: 500, higherTiers: 1000),
+            random => new Life(random).Run()
+        );
 
     private sealed class Life(SeededRandom random)
     {
@@ -133,7 +137,9 @@ public sealed class CrashTests
         private void Release(WriteAheadLog log)
         {
             var below = (ulong)random.Between((long)log.OldestGeneration, (long)log.Generation);
-            foreach (var number in _flushed.Keys.Where(number => _generations[number] < below && number != _newest).ToList())
+            foreach (
+                var number in _flushed.Keys.Where(number => _generations[number] < below && number != _newest).ToList()
+            )
             {
                 _flushed.Remove(number);
             }

@@ -96,9 +96,10 @@ public sealed class LogDamageTests
         disk.FlipBits(First, TestLog.RecordsIn(disk)[1].Offset + 50, 1);
         var damage = Assert.Throws<LogDamagedException>(() => TestLog.Open(disk));
         Assert.Equal(
-            "'wal-0000000000000001.log' is damaged at offset 136: record 2 is not whole, yet record 3 follows at offset 208. " +
-            "Set the directory aside: if the others go on, 'ordo cluster replace' brings this member back, and if not, see docs/OPERATIONS.md.",
-            damage.Message);
+            "'wal-0000000000000001.log' is damaged at offset 136: record 2 is not whole, yet record 3 follows at offset 208. "
+                + "Set the directory aside: if the others go on, 'ordo cluster replace' brings this member back, and if not, see docs/OPERATIONS.md.",
+            damage.Message
+        );
     }
 
     [Fact]

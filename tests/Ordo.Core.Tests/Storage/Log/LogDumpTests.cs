@@ -10,7 +10,10 @@ public sealed class LogDumpTests
         var items = LogDump.Read(disk).ToList();
         Assert.Equal(before, disk.Operations);
         Assert.Equal(2, items.OfType<SegmentItem>().Count());
-        Assert.Equal(Enumerable.Range(1, 100).Select(i => (ulong)i), items.OfType<RecordItem>().Select(record => record.Number));
+        Assert.Equal(
+            Enumerable.Range(1, 100).Select(i => (ulong)i),
+            items.OfType<RecordItem>().Select(record => record.Number)
+        );
         Assert.All(items.OfType<RecordItem>(), record => Assert.Equal(record.Number - 1, record.Mark));
         var second = items.OfType<SegmentItem>().Last();
         Assert.Equal(new SegmentItem("wal-0000000000000002.log", TestLog.Identity, 2, 57, 4096), second);

@@ -12,22 +12,22 @@ public sealed class LogFuzzTests
     [Fact]
     public void Random_bytes_as_files_give_typed_errors_only() =>
         Prop.ForAll<byte[]>(bytes =>
-        {
-            var disk = new MemoryDisk();
-            foreach (var name in new[] { SegmentName.OfSegment(1), new SnapshotInfo(1, 1, 0).FileName, "member" })
             {
-                disk.Plant(name, bytes ?? []);
-            }
+                var disk = new MemoryDisk();
+                foreach (var name in new[] { SegmentName.OfSegment(1), new SnapshotInfo(1, 1, 0).FileName, "member" })
+                {
+                    disk.Plant(name, bytes ?? []);
+                }
 
-            Assert.IsAssignableFrom<DamagedException>(FailureOf(() => TestLog.Recover(disk)));
-            Assert.IsAssignableFrom<DamagedException>(FailureOf(() => SnapshotStore.Open(disk, TestLog.Identity)));
-            Assert.IsAssignableFrom<DamagedException>(FailureOf(() => SmallFile.TryLoad(disk, "member")));
-            Assert.IsType<LogProblemItem>(LogDump.Read(disk).Last());
-        }).CheckWithTestSeed();
+                Assert.IsAssignableFrom<DamagedException>(FailureOf(() => TestLog.Recover(disk)));
+                Assert.IsAssignableFrom<DamagedException>(FailureOf(() => SnapshotStore.Open(disk, TestLog.Identity)));
+                Assert.IsAssignableFrom<DamagedException>(FailureOf(() => SmallFile.TryLoad(disk, "member")));
+                Assert.IsType<LogProblemItem>(LogDump.Read(disk).Last());
+            })
+            .CheckWithTestSeed();
 
     [Fact]
-    public void Random_bytes_behind_a_sound_header_are_a_torn_tail() =>
-        Seeds.Run(300, 300, random =>
+    public void Random_bytes_behind_a_sound_header_are_a_torn_tail() => Seeds.Run(300, 300, random =>
         {
             var segment = new byte[4096];
             Scribble(segment, random, 0, segment.Length);

@@ -45,7 +45,10 @@ public sealed class LogReadingTests
         {
             disk.FlipBits(First, at, 0x20);
             var damage = Assert.Throws<LogDamagedException>(() => ReadAll(log));
-            Assert.Equal((First, records.LastOrDefault(record => record.Offset <= at)?.Offset ?? 0), (damage.File, damage.Offset));
+            Assert.Equal(
+                (First, records.LastOrDefault(record => record.Offset <= at)?.Offset ?? 0),
+                (damage.File, damage.Offset)
+            );
             Assert.EndsWith(".", damage.Finding, StringComparison.Ordinal);
             disk.FlipBits(First, at, 0x20);
         }
@@ -63,7 +66,12 @@ public sealed class LogReadingTests
         Assert.True(reading.MoveNext());
         log.ReleaseBefore(3);
         Fill(log, segments: 3);
-        Assert.NotNull(Record.Exception(() => { while (reading.MoveNext()) { } }));
+        Assert.NotNull(
+            Record.Exception(() =>
+            {
+                while (reading.MoveNext()) { }
+            })
+        );
         Assert.DoesNotContain(First, disk.List()); // By which its reader knows that nothing is wrong.
     }
 
@@ -76,9 +84,7 @@ public sealed class LogReadingTests
         log.Distrust(First);
         Assert.True(log.IsDamaged);
         Assert.Equal(1UL, TestLog.Append(log, TestLog.Payload(2)).Generation); // No other one is ready.
-        while (log.Prepare() != SpareState.Ready)
-        {
-        }
+        while (log.Prepare() != SpareState.Ready) { }
 
         Assert.Equal(2UL, TestLog.Append(log, TestLog.Payload(3)).Generation);
         Assert.False(log.IsDamaged);
@@ -88,9 +94,7 @@ public sealed class LogReadingTests
 
     private static void ReadAll(WriteAheadLog log)
     {
-        foreach (var _ in log.ReadAgain(new byte[100]))
-        {
-        }
+        foreach (var _ in log.ReadAgain(new byte[100])) { }
     }
 
     private static void Fill(WriteAheadLog log, int segments)

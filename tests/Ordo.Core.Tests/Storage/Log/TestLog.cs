@@ -5,21 +5,32 @@ namespace Ordo.Storage.Tests;
 /// <summary>A small log of a test member: opening, records that can be told apart, and where their bytes are.</summary>
 internal static class TestLog
 {
-    public static readonly LogIdentity Identity = new(new Guid("0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0"), new MemberId(2));
+    public static readonly LogIdentity Identity = new(
+        new Guid("0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0"),
+        new MemberId(2)
+    );
 
-    public static readonly WalOptions Small = new() { SegmentBytes = 4096, MaxPayloadBytes = 2048, ReserveBytes = 256 };
+    public static readonly WalOptions Small = new()
+    {
+        SegmentBytes = 4096,
+        MaxPayloadBytes = 2048,
+        ReserveBytes = 256,
+    };
 
     public static WriteAheadLog Open(IDisk disk, WalOptions? options = null, LogIdentity? identity = null) =>
         Open(disk, out _, options, identity);
 
-    public static WriteAheadLog Open(IDisk disk, out List<Recovered> recovered, WalOptions? options = null, LogIdentity? identity = null)
+    public static WriteAheadLog Open(
+        IDisk disk,
+        out List<Recovered> recovered,
+        WalOptions? options = null,
+        LogIdentity? identity = null
+    )
     {
         var found = recovered = [];
-        return WriteAheadLog.Open(
-            disk,
-            identity ?? Identity,
-            options ?? Small,
-            (number, generation, payload) => found.Add(new Recovered(number, generation, payload.ToArray())));
+        return WriteAheadLog.Open(disk, identity ?? Identity, options ?? Small, (number, generation, payload) =>
+            found.Add(new Recovered(number, generation, payload.ToArray()))
+        );
     }
 
     public static List<Recovered> Recover(IDisk disk, WalOptions? options = null)

@@ -35,7 +35,9 @@ public sealed class WriteAheadLogTests
 
         var recovered = TestLog.Recover(disk, options);
         Assert.Equal(options.MaxPayloadBytes, recovered.Count);
-        Assert.All(recovered, record => Assert.Equal(TestLog.Payload(record.Number, (int)record.Number), record.Payload));
+        Assert.All(recovered, record =>
+            Assert.Equal(TestLog.Payload(record.Number, (int)record.Number), record.Payload)
+        );
     }
 
     [Fact]
@@ -107,7 +109,12 @@ public sealed class WriteAheadLogTests
     public void Options_may_change_between_two_runs()
     {
         var disk = TestLog.DiskWith(records: 100);
-        var larger = new WalOptions { SegmentBytes = 16384, MaxPayloadBytes = 10_000, ReserveBytes = 256 };
+        var larger = new WalOptions
+        {
+            SegmentBytes = 16384,
+            MaxPayloadBytes = 10_000,
+            ReserveBytes = 256,
+        };
         using (var log = TestLog.Open(disk, larger))
         {
             TestLog.Append(log, new byte[10_000]);
@@ -121,15 +128,20 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void Impossible_options_are_refused_by_name()
     {
-        foreach (var (options, name) in new[]
+        foreach (
+            var (options, name) in new[]
+            {
+                (TestLog.Small with { SegmentBytes = 100 }, "SegmentBytes"),
+                (TestLog.Small with { SegmentBytes = 4097 }, "SegmentBytes"),
+                (TestLog.Small with { MaxPayloadBytes = 4096 }, "MaxPayloadBytes"),
+                (TestLog.Small with { ReserveBytes = 4000 }, "ReserveBytes"),
+            }
+        )
         {
-            (TestLog.Small with { SegmentBytes = 100 }, "SegmentBytes"),
-            (TestLog.Small with { SegmentBytes = 4097 }, "SegmentBytes"),
-            (TestLog.Small with { MaxPayloadBytes = 4096 }, "MaxPayloadBytes"),
-            (TestLog.Small with { ReserveBytes = 4000 }, "ReserveBytes"),
-        })
-        {
-            Assert.StartsWith(name, Assert.Throws<ArgumentException>(() => TestLog.Open(new MemoryDisk(), options)).Message);
+            Assert.StartsWith(
+                name,
+                Assert.Throws<ArgumentException>(() => TestLog.Open(new MemoryDisk(), options)).Message
+            );
         }
     }
 
@@ -182,8 +194,8 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void Nothing_of_an_earlier_generation_is_recovered_from_a_segment_used_again()
     {
-        // Equal records at equal offsets: the stale ones behind the newest record differ in nothing but the generation they were written
-        // in.
+        // Equal records at equal offsets: the stale ones behind the newest record differ in nothing but the generation
+        // they were written in.
         var disk = new MemoryDisk();
         var written = 0UL;
         for (var run = 0; run < 300; run++)
@@ -196,9 +208,7 @@ public sealed class WriteAheadLogTests
                 written = TestLog.Append(log, new byte[500]).Record;
             }
 
-            while (log.Prepare() != SpareState.Ready)
-            {
-            }
+            while (log.Prepare() != SpareState.Ready) { }
         }
 
         Assert.Contains(disk.List(), name => name.StartsWith("spare-", StringComparison.Ordinal));
@@ -227,9 +237,10 @@ public sealed class WriteAheadLogTests
         var refusal = Assert.Throws<WrongIdentityException>(() => TestLog.Open(disk, identity: otherMember));
         Assert.Equal((TestLog.Identity, otherMember), (refusal.Found, refusal.Expected));
         Assert.Equal(
-            "'wal-0000000000000001.log' belongs to member 2 of cluster 0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0, " +
-            "not to member 3 of cluster 0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0: start with the directory of this member.",
-            refusal.Message);
+            "'wal-0000000000000001.log' belongs to member 2 of cluster 0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0, "
+                + "not to member 3 of cluster 0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0: start with the directory of this member.",
+            refusal.Message
+        );
         Assert.Throws<WrongIdentityException>(() => TestLog.Open(disk, identity: otherCluster));
     }
 
@@ -245,7 +256,8 @@ public sealed class WriteAheadLogTests
         var refusal = Assert.Throws<FormatNewerException>(() => TestLog.Open(disk));
         Assert.Equal(
             "'wal-0000000000000002.log' has format 7, this program knows up to 1: start a newer ordo on this directory.",
-            refusal.Message);
+            refusal.Message
+        );
         Assert.Equal((7U, 1U, before), (refusal.Found, refusal.Newest, disk.Operations));
     }
 }

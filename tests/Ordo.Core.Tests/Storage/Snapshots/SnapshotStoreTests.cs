@@ -126,8 +126,7 @@ public sealed class SnapshotStoreTests
     }
 
     [Fact]
-    public void After_a_crash_at_any_moment_the_old_or_the_new_snapshot_is_whole() =>
-        Seeds.Run(300, 300, random =>
+    public void After_a_crash_at_any_moment_the_old_or_the_new_snapshot_is_whole() => Seeds.Run(300, 300, random =>
         {
             var disk = new MemoryDisk();
             var store = SnapshotStore.Open(disk, TestLog.Identity);
@@ -152,9 +151,19 @@ public sealed class SnapshotStoreTests
         foreach (var at in Enumerable.Range(0, 100).Concat(Enumerable.Range(length - 200, 200)))
         {
             disk.FlipBits(name, at, 0x10);
-            var damage = Assert.Throws<SnapshotDamagedException>(() => ReadAll(SnapshotStore.Open(disk, TestLog.Identity)));
-            Assert.Equal(at < 64 ? 0 : at < 64 + BlockBytes + 4 ? 64 : 64 + BlockBytes + 4, damage.Offset);
-            Assert.Equal(damage.Offset, Assert.Throws<SnapshotDamagedException>(() => running.ReadAgain(new byte[1000]).Sum()).Offset);
+            var damage = Assert.Throws<SnapshotDamagedException>(() =>
+                ReadAll(SnapshotStore.Open(disk, TestLog.Identity))
+            );
+            Assert.Equal(
+                at < 64 ? 0
+                    : at < 64 + BlockBytes + 4 ? 64
+                    : 64 + BlockBytes + 4,
+                damage.Offset
+            );
+            Assert.Equal(
+                damage.Offset,
+                Assert.Throws<SnapshotDamagedException>(() => running.ReadAgain(new byte[1000]).Sum()).Offset
+            );
             disk.FlipBits(name, at, 0x10);
         }
 
@@ -197,7 +206,7 @@ public sealed class SnapshotStoreTests
     private static SnapshotInfo Save(SnapshotStore store, ulong index, byte[] state, SeededRandom random) =>
         store.Save(index, term: 3, writer =>
         {
-            for (var done = 0; done < state.Length;)
+            for (var done = 0; done < state.Length; )
             {
                 var count = Math.Min(state.Length - done, random.Below(BlockBytes));
                 writer.Write(state.AsSpan(done, count));

@@ -5,7 +5,10 @@ using Ordo.Node.Wire;
 
 namespace Ordo.Node.Hosting.Tests;
 
-/// <summary>Sending over real sockets: nothing is lost, doubled or reordered while the connection lives, and nothing is under way when it is given up.</summary>
+/// <summary>
+/// Sending over real sockets: nothing is lost, doubled or reordered while the connection lives, and nothing is under
+/// way when it is given up.
+/// </summary>
 public sealed class FrameSenderTests : IDisposable
 {
     private readonly Socket _near = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);

@@ -7,7 +7,13 @@ namespace Ordo.Node.Hosting.Tests;
 /// <summary>Greetings between members of different versions.</summary>
 public sealed class HelloCodecTests
 {
-    private static readonly Hello Today = new(new MemberId(1), new MemberId(2), Guid.NewGuid(), Roster: null, new Incarnation(7, 9));
+    private static readonly Hello Today = new(
+        new MemberId(1),
+        new MemberId(2),
+        Guid.NewGuid(),
+        Roster: null,
+        new Incarnation(7, 9)
+    );
 
     [Fact]
     public void A_greeting_tells_the_highest_level_that_the_member_knows() => Assert.Equal((Today, null), Sent(Today));
@@ -24,9 +30,15 @@ public sealed class HelloCodecTests
     public void A_greeting_to_a_member_of_the_first_level_is_of_the_version_before_and_tells_no_level()
     {
         Assert.Equal((Today with { Level = FeatureLevel.First }, null), Sent(Today, FeatureLevel.First));
-        Assert.Equal(FeatureLevel.First, HelloCodec.LevelOf(PayloadOf(writer => HelloCodec.Write(writer, Today, FeatureLevel.First))));
+        Assert.Equal(
+            FeatureLevel.First,
+            HelloCodec.LevelOf(PayloadOf(writer => HelloCodec.Write(writer, Today, FeatureLevel.First)))
+        );
         Assert.Equal(FeatureLevel.Known, HelloCodec.LevelOf(PayloadOf(writer => HelloCodec.Write(writer, Today))));
-        Assert.Equal(FeatureLevel.Known, HelloCodec.LevelOf(PayloadOf(writer => HelloCodec.WriteRefusal(writer, "No."))));
+        Assert.Equal(
+            FeatureLevel.Known,
+            HelloCodec.LevelOf(PayloadOf(writer => HelloCodec.WriteRefusal(writer, "No.")))
+        );
     }
 
     [Fact]

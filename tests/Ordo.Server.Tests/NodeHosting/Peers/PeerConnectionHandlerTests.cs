@@ -22,7 +22,8 @@ public sealed class PeerConnectionHandlerTests : IDisposable
     private readonly FakeHost _host = new();
     private readonly PeerConnectionHandler _handler;
 
-    public PeerConnectionHandlerTests() => _handler = new PeerConnectionHandler(_host, new Logger<PeerConnectionHandler>(_lines), _time);
+    public PeerConnectionHandlerTests() =>
+        _handler = new PeerConnectionHandler(_host, new Logger<PeerConnectionHandler>(_lines), _time);
 
     [Fact]
     public async Task The_end_of_a_peers_connection_is_told_to_the_member()
@@ -54,7 +55,10 @@ public sealed class PeerConnectionHandlerTests : IDisposable
         {
             _time.Advance(TimeSpan.FromSeconds(9));
             await connection.SendAsync(writer => FrameCodec.Write(writer, Status));
-            await _host.Messages.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
+            await _host
+                .Messages.Reader.ReadAsync(TestContext.Current.CancellationToken)
+                .AsTask()
+                .WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
         }
 
         Assert.False(connection.Served.IsCompleted);
@@ -85,7 +89,11 @@ public sealed class PeerConnectionHandlerTests : IDisposable
             await ServeAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray());
         }
 
-        Assert.Contains("no greeting of an Ordo member", Assert.Single(_lines.From(LogLevel.Information)), StringComparison.Ordinal);
+        Assert.Contains(
+            "no greeting of an Ordo member",
+            Assert.Single(_lines.From(LogLevel.Information)),
+            StringComparison.Ordinal
+        );
         _time.Advance(TimeSpan.FromSeconds(61));
         await ServeAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray());
         Assert.Equal(2, _lines.From(LogLevel.Warning).Count);
@@ -96,8 +104,13 @@ public sealed class PeerConnectionHandlerTests : IDisposable
     public async Task A_member_of_the_first_level_is_answered_as_it_reads_it()
     {
         var connection = new Connection(_handler);
-        await connection.SendAsync(writer => HelloCodec.Write(writer, new Hello(Peer, Self, Guid.NewGuid(), Roster: null), FeatureLevel.First));
-        Assert.Equal(FeatureLevel.First, (await _host.Greetings.Reader.ReadAsync(TestContext.Current.CancellationToken)).Level);
+        await connection.SendAsync(writer =>
+            HelloCodec.Write(writer, new Hello(Peer, Self, Guid.NewGuid(), Roster: null), FeatureLevel.First)
+        );
+        Assert.Equal(
+            FeatureLevel.First,
+            (await _host.Greetings.Reader.ReadAsync(TestContext.Current.CancellationToken)).Level
+        );
         var answer = await PeerLink.ReadFirstAsync(connection.Hers.Input, TestContext.Current.CancellationToken);
         Assert.Equal(FeatureLevel.First, HelloCodec.LevelOf(answer.Payload));
         Assert.Equal(Self, HelloCodec.Read(answer.Payload).Hello!.From);
@@ -121,11 +134,16 @@ public sealed class PeerConnectionHandlerTests : IDisposable
     private async Task<Connection> GreetedAsync()
     {
         var connection = new Connection(_handler);
-        await connection.SendAsync(writer => HelloCodec.Write(writer, new Hello(Peer, Self, Guid.NewGuid(), Roster: null)));
+        await connection.SendAsync(writer =>
+            HelloCodec.Write(writer, new Hello(Peer, Self, Guid.NewGuid(), Roster: null))
+        );
         var answer = await PeerLink.ReadFirstAsync(connection.Hers.Input, TestContext.Current.CancellationToken);
         Assert.Equal(Self, HelloCodec.Read(answer.Payload).Hello!.From);
         await connection.SendAsync(writer => FrameCodec.Write(writer, Status));
-        await _host.Messages.Reader.ReadAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(Reports.Limit, TestContext.Current.CancellationToken); // It is the newest by now.
+        await _host
+            .Messages.Reader.ReadAsync(TestContext.Current.CancellationToken)
+            .AsTask()
+            .WaitAsync(Reports.Limit, TestContext.Current.CancellationToken); // It is the newest by now.
         return connection;
     }
 
@@ -178,9 +196,7 @@ public sealed class PeerConnectionHandlerTests : IDisposable
             return null;
         }
 
-        public void LinkUp(MemberId peer)
-        {
-        }
+        public void LinkUp(MemberId peer) { }
 
         public void LinkDown(MemberId peer) => Down.Add(peer);
 

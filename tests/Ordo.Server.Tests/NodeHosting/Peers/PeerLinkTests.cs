@@ -25,15 +25,32 @@ public sealed class PeerLinkTests : IDisposable
         await using var link = new PeerLink(Peer, [address], _host, NullLogger.Instance, TimeProvider.System);
         for (var dialed = 0; dialed < 3; dialed++)
         {
-            Assert.False(await AnswerAsync(writer => HelloCodecTests.WriteRefusalOfFirstLevel(writer, "The peer speaks version 4.")));
-            Assert.True(await AnswerAsync(writer => HelloCodec.Write(writer, new Hello(Peer, new MemberId(1), Guid.NewGuid(), Roster: null), FeatureLevel.First)));
-            Assert.Equal(FeatureLevel.First, (await _host.Greetings.Reader.ReadAsync(TestContext.Current.CancellationToken)).Level);
+            Assert.False(
+                await AnswerAsync(writer =>
+                    HelloCodecTests.WriteRefusalOfFirstLevel(writer, "The peer speaks version 4.")
+                )
+            );
+            Assert.True(
+                await AnswerAsync(writer =>
+                    HelloCodec.Write(
+                        writer,
+                        new Hello(Peer, new MemberId(1), Guid.NewGuid(), Roster: null),
+                        FeatureLevel.First
+                    )
+                )
+            );
+            Assert.Equal(
+                FeatureLevel.First,
+                (await _host.Greetings.Reader.ReadAsync(TestContext.Current.CancellationToken)).Level
+            );
         }
     }
 
     public void Dispose() => _listener.Dispose();
 
-    /// <summary>Takes a connection, answers its greeting, and ends it. Gives whether the greeting was one for the first level.</summary>
+    /// <summary>
+    /// Takes a connection, answers its greeting, and ends it. Gives whether the greeting was one for the first level.
+    /// </summary>
     private async Task<bool> AnswerAsync(Action<ByteWriter> write)
     {
         using var socket = await _listener.AcceptAsync(TestContext.Current.CancellationToken);

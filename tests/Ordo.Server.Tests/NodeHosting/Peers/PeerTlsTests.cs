@@ -28,21 +28,44 @@ public sealed class PeerTlsTests
     public async Task A_certificate_that_is_of_no_use_is_told_in_one_sentence()
     {
         var ours = Of(Ours, "ordo1", Now.AddDays(1));
-        Assert.Equal("its certificate is for another name than ordo2.", (await DialAsync(Of(Ours, "ordo3", Now.AddDays(1)), ours)).Problem);
-        Assert.Equal("its certificate has expired, or is not valid yet.", (await DialAsync(Of(Ours, Host, Now.AddDays(-1)), ours)).Problem);
-        Assert.Equal("its certificate is not of this cluster's authority (tls:authority).", (await DialAsync(Of(Authority("CN=theirs"), Host, Now.AddDays(1)), ours)).Problem);
+        Assert.Equal(
+            "its certificate is for another name than ordo2.",
+            (await DialAsync(Of(Ours, "ordo3", Now.AddDays(1)), ours)).Problem
+        );
+        Assert.Equal(
+            "its certificate has expired, or is not valid yet.",
+            (await DialAsync(Of(Ours, Host, Now.AddDays(-1)), ours)).Problem
+        );
+        Assert.Equal(
+            "its certificate is not of this cluster's authority (tls:authority).",
+            (await DialAsync(Of(Authority("CN=theirs"), Host, Now.AddDays(1)), ours)).Problem
+        );
     }
 
     [Fact]
     public async Task Nobody_else_is_let_in()
     {
-        Assert.False((await DialAsync(Of(Ours, Host, Now.AddDays(1)), Of(Authority("CN=theirs"), "ordo1", Now.AddDays(1)), believes: Ours)).IsIn);
+        Assert.False(
+            (
+                await DialAsync(
+                    Of(Ours, Host, Now.AddDays(1)),
+                    Of(Authority("CN=theirs"), "ordo1", Now.AddDays(1)),
+                    believes: Ours
+                )
+            ).IsIn
+        );
         Assert.False((await DialAsync(Of(Ours, Host, Now.AddDays(1)), Of(Ours, "ordo1", Now.AddDays(-1)))).IsIn);
-        Assert.False((await DialAsync(Of(Ours, Host, Now.AddDays(1)), Of(Ours, "shop", Now.AddDays(1), isUser: true))).IsIn);
+        Assert.False(
+            (await DialAsync(Of(Ours, Host, Now.AddDays(1)), Of(Ours, "shop", Now.AddDays(1), isUser: true))).IsIn
+        );
     }
 
     /// <summary>One member dials another. Gives why it does not go on, and whether the other one lets it in.</summary>
-    private static async Task<(string? Problem, bool IsIn)> DialAsync(MemberCertificates accepter, MemberCertificates dialer, X509Certificate2? believes = null)
+    private static async Task<(string? Problem, bool IsIn)> DialAsync(
+        MemberCertificates accepter,
+        MemberCertificates dialer,
+        X509Certificate2? believes = null
+    )
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -52,7 +75,12 @@ public sealed class PeerTlsTests
         string? problem = null;
         try
         {
-            await using var secure = await PeerTls.DialAsync(client.GetStream(), Host, believes is null ? dialer : dialer with { Authority = [believes] }, Token);
+            await using var secure = await PeerTls.DialAsync(
+                client.GetStream(),
+                Host,
+                believes is null ? dialer : dialer with { Authority = [believes] },
+                Token
+            );
             return (null, await accepting);
         }
         catch (IOException failure)
@@ -82,19 +110,38 @@ public sealed class PeerTlsTests
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest(name, key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, hasPathLengthConstraint: false, pathLengthConstraint: 0, critical: true));
+        request.CertificateExtensions.Add(
+            new X509BasicConstraintsExtension(
+                certificateAuthority: true,
+                hasPathLengthConstraint: false,
+                pathLengthConstraint: 0,
+                critical: true
+            )
+        );
         return request.CreateSelfSigned(Now.AddDays(-10), Now.AddDays(10));
     }
 
-    private static MemberCertificates Of(X509Certificate2 authority, string host, DateTimeOffset until, bool isUser = false)
+    private static MemberCertificates Of(
+        X509Certificate2 authority,
+        string host,
+        DateTimeOffset until,
+        bool isUser = false
+    )
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={host}", key, HashAlgorithmName.SHA256);
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName(host);
         request.CertificateExtensions.Add(names.Build());
-        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.2"), .. isUser ? [] : new[] { new Oid("1.3.6.1.5.5.7.3.1") }], critical: false));
-        var certificate = request.Create(authority, Now.AddDays(-5), until, RandomNumberGenerator.GetBytes(8)).CopyWithPrivateKey(key);
+        request.CertificateExtensions.Add(
+            new X509EnhancedKeyUsageExtension(
+                [new Oid("1.3.6.1.5.5.7.3.2"), .. isUser ? [] : new[] { new Oid("1.3.6.1.5.5.7.3.1") }],
+                critical: false
+            )
+        );
+        var certificate = request
+            .Create(authority, Now.AddDays(-5), until, RandomNumberGenerator.GetBytes(8))
+            .CopyWithPrivateKey(key);
         return new MemberCertificates(SslStreamCertificateContext.Create(certificate, [], offline: true), [authority]);
     }
 }

@@ -7,7 +7,12 @@ public sealed class LinePrinterTests
 {
     private const int Waiting = 10;
 
-    private static readonly LinePrinterOptions Options = new() { MaxWaiting = Waiting, Lost = lost => string.Create(CultureInfo.InvariantCulture, $"lost {lost}"), CloseTimeout = TimeSpan.FromMinutes(2) };
+    private static readonly LinePrinterOptions Options = new()
+    {
+        MaxWaiting = Waiting,
+        Lost = lost => string.Create(CultureInfo.InvariantCulture, $"lost {lost}"),
+        CloseTimeout = TimeSpan.FromMinutes(2),
+    };
 
     [Fact]
     public async Task Lines_for_people_push_the_oldest_ones_out_and_their_number_is_told()

@@ -35,7 +35,8 @@ public sealed class VerbOptionsTests
     }
 
     [Fact]
-    public void No_upper_limit_is_told_as_none() => Assert.Equal("--start must be 0 or more, not '-1'", Assert.Single(Parse("--start", "-1").Errors).Message);
+    public void No_upper_limit_is_told_as_none() =>
+        Assert.Equal("--start must be 0 or more, not '-1'", Assert.Single(Parse("--start", "-1").Errors).Message);
 
     [Theory]
     [InlineData("0.5", 500)]
@@ -53,7 +54,10 @@ public sealed class VerbOptionsTests
     [InlineData("0,5")]
     public void A_time_beyond_its_limits_or_in_another_form_is_refused(string text)
     {
-        Assert.Equal($"--seconds must be 0.5 to 60 seconds, not '{text}'", Assert.Single(Parse("--seconds", text).Errors).Message);
+        Assert.Equal(
+            $"--seconds must be 0.5 to 60 seconds, not '{text}'",
+            Assert.Single(Parse("--seconds", text).Errors).Message
+        );
     }
 
     [Fact]
@@ -80,5 +84,6 @@ public sealed class VerbOptionsTests
         Assert.Equal("How long. [0.5 to 60 seconds]", _seconds.Description);
     }
 
-    private ParseResult Parse(params string[] words) => new Verb("try", "Tries.") { _number, _open, _seconds, _shell }.Parse(words);
+    private ParseResult Parse(params string[] words) =>
+        new Verb("try", "Tries.") { _number, _open, _seconds, _shell }.Parse(words);
 }

@@ -2,7 +2,9 @@ using Ordo.Ordering.Tests.Raft.Cluster;
 
 namespace Ordo.Ordering.Tests.Raft.Checks;
 
-/// <summary>A barrier covers everything that any member knew to be committed when it was asked for (paper §8).</summary>
+/// <summary>
+/// A barrier covers everything that any member knew to be committed when it was asked for (paper §8).
+/// </summary>
 internal sealed class BarriersCover(CommittedLedger ledger) : ITurnObserver
 {
     private readonly Dictionary<long, LogIndex> _asked = [];
@@ -16,8 +18,14 @@ internal sealed class BarriersCover(CommittedLedger ledger) : ITurnObserver
     {
         foreach (var (ticket, index) in effects.BarriersPassed)
         {
-            Assert.True(_asked.Remove(ticket, out var committed), $"Barrier {ticket} is answered twice or was never asked for.");
-            Assert.True(index >= committed, $"Barrier {ticket} holds at {index}, but {committed} was committed when it was asked for.");
+            Assert.True(
+                _asked.Remove(ticket, out var committed),
+                $"Barrier {ticket} is answered twice or was never asked for."
+            );
+            Assert.True(
+                index >= committed,
+                $"Barrier {ticket} holds at {index}, but {committed} was committed when it was asked for."
+            );
             Passed++;
         }
 

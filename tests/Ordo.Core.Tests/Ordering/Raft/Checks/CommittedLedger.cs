@@ -4,8 +4,8 @@ using Ordo.Ordering.Tests.Raft.Cluster;
 namespace Ordo.Ordering.Tests.Raft.Checks;
 
 /// <summary>
-/// State Machine Safety and Leader Completeness (paper figure 3): what one member considers committed is on the disks of a majority at that
-/// moment, is the same for every other member, and is in the log of every later leader.
+/// State Machine Safety and Leader Completeness (paper figure 3): what one member considers committed is on the disks
+/// of a majority at that moment, is the same for every other member, and is in the log of every later leader.
 /// </summary>
 internal sealed class CommittedLedger : ITurnObserver
 {
@@ -30,11 +30,16 @@ internal sealed class CommittedLedger : ITurnObserver
 
         foreach (var entry in effects.Delivered)
         {
-            Assert.True(entry.Index <= machine.CommitIndex && entry.Index <= machine.FlushedIndex, $"Entry {entry.Index} is delivered too early.");
+            Assert.True(
+                entry.Index <= machine.CommitIndex && entry.Index <= machine.FlushedIndex,
+                $"Entry {entry.Index} is delivered too early."
+            );
         }
     }
 
-    /// <summary>A leader holds whatever was committed in an earlier term, everybody what he himself says is committed.</summary>
+    /// <summary>
+    /// A leader holds whatever was committed in an earlier term, everybody what he himself says is committed.
+    /// </summary>
     private void CheckHeld(Member member, LogIndex index)
     {
         var machine = member.Machine;
@@ -42,26 +47,37 @@ internal sealed class CommittedLedger : ITurnObserver
         if (index <= machine.CommitIndex || (machine.Role == RaftRole.Leader && machine.Term > committedIn))
         {
             var found = machine.TermAt(index);
-            Assert.True(found == term, $"Entry {index}, committed with term {term}, has term {found} on {machine.Role} {member.Id}.");
+            Assert.True(
+                found == term,
+                $"Entry {index}, committed with term {term}, has term {found} on {machine.Role} {member.Id}."
+            );
         }
     }
 
     private void Record(MemberCluster cluster, RaftMachine machine, LogIndex index)
     {
-        var term = machine.TermAt(index) ?? throw new InvalidOperationException($"Entry {index} was committed and cut off unseen.");
+        var term = machine.TermAt(index)
+            ?? throw new InvalidOperationException($"Entry {index} was committed and cut off unseen.");
         var voters = machine.Members.Voters.Select(id => cluster[id]).ToList(); // Of whoever says so: a leader counts them by its newest entry.
         var holders = voters.Count(m => m.Disk.Holds(index, term));
-        Assert.True(2 * holders > voters.Count, $"Entry {index} of term {term} is committed, but only on {holders} disks.");
+        Assert.True(
+            2 * holders > voters.Count,
+            $"Entry {index} of term {term} is committed, but only on {holders} disks."
+        );
         foreach (var member in voters.Where(m => !m.Disk.Holds(index, term)))
         {
-            Assert.False(CouldBeElected(voters, member), $"Entry {index} of term {term} is committed, but {member.Id} could be elected without it.");
+            Assert.False(
+                CouldBeElected(voters, member),
+                $"Entry {index} of term {term} is committed, but {member.Id} could be elected without it."
+            );
         }
 
         _terms.Add((term, machine.Term));
     }
 
     /// <summary>
-    /// Whether the logs on disk would let the member win: then what it lacks is not committed, on however many disks it is (figure 8).
+    /// Whether the logs on disk would let the member win: then what it lacks is not committed, on however many disks it
+    /// is (figure 8).
     /// </summary>
     private static bool CouldBeElected(List<Member> voters, Member candidate)
     {

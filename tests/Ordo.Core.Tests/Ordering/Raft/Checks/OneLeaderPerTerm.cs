@@ -15,7 +15,8 @@ internal sealed class OneLeaderPerTerm : ITurnObserver
         {
             Assert.True(
                 _leaders[member.Machine.Term] == member.Id,
-                $"Members {_leaders[member.Machine.Term]} and {member.Id} both lead term {member.Machine.Term}.");
+                $"Members {_leaders[member.Machine.Term]} and {member.Id} both lead term {member.Machine.Term}."
+            );
         }
     }
 }

@@ -3,7 +3,10 @@ using Ordo.Ordering.Tests.Raft.Cluster;
 
 namespace Ordo.Ordering.Tests.Raft.Checks;
 
-/// <summary>The promise to the state: every member's state is a beginning of one and the same order, also when it came as a snapshot.</summary>
+/// <summary>
+/// The promise to the state: every member's state is a beginning of one and the same order, also when it came as a
+/// snapshot.
+/// </summary>
 internal sealed class OneOrder : ITurnObserver
 {
     private readonly List<string> _order = [];
@@ -22,7 +25,10 @@ internal sealed class OneOrder : ITurnObserver
         var shared = Math.Min(_order.Count, member.State.Count);
         for (var place = 0; place < shared; place++)
         {
-            Assert.True(_order[place] == member.State[place], $"Member {member.Id} has {member.State[place]} at place {place}, others {_order[place]}.");
+            Assert.True(
+                _order[place] == member.State[place],
+                $"Member {member.Id} has {member.State[place]} at place {place}, others {_order[place]}."
+            );
         }
 
         for (var place = shared; place < member.State.Count; place++)
@@ -32,7 +38,10 @@ internal sealed class OneOrder : ITurnObserver
 
         if (!_countAt.TryAdd(member.Applied, member.State.Count))
         {
-            Assert.True(_countAt[member.Applied] == member.State.Count, $"Member {member.Id} counts otherwise at entry {member.Applied}.");
+            Assert.True(
+                _countAt[member.Applied] == member.State.Count,
+                $"Member {member.Id} counts otherwise at entry {member.Applied}."
+            );
         }
     }
 }

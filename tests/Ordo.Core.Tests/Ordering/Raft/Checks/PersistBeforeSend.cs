@@ -36,12 +36,18 @@ internal sealed class PersistBeforeSend : ITurnObserver
         Assert.True(kept, $"Member {member.Id} sends {message} before it is on its disk.");
     }
 
-    /// <summary>An acknowledgement says that the own log, up to there, is that of the term's leader, and flushed.</summary>
+    /// <summary>
+    /// An acknowledgement says that the own log, up to there, is that of the term's leader, and flushed.
+    /// </summary>
     private static bool HoldsUpTo(Member member, Member leader, Term term, LogIndex match)
     {
         var entryTerm = member.Machine.TermAt(match);
         var leads = leader.IsUp && leader.Machine.Role == RaftRole.Leader && leader.Machine.Term == term;
         return match < member.Machine.BaseIndex
-            || (entryTerm is { } own && member.Disk.Holds(match, own) && (!leads || match < leader.Machine.BaseIndex || leader.Machine.TermAt(match) == own));
+            || (
+                entryTerm is { } own
+                && member.Disk.Holds(match, own)
+                && (!leads || match < leader.Machine.BaseIndex || leader.Machine.TermAt(match) == own)
+            );
     }
 }

@@ -9,12 +9,8 @@ internal interface ITurnObserver
     void TurnEnded(MemberCluster cluster, Member member, OrderEffects effects);
 
     /// <summary>A barrier is about to be asked for.</summary>
-    void BarrierAsked(long ticket)
-    {
-    }
+    void BarrierAsked(long ticket) { }
 
     /// <summary>A member restarted from its disk.</summary>
-    void Restarted(Member member)
-    {
-    }
+    void Restarted(Member member) { }
 }

@@ -5,7 +5,8 @@ using Ordo.Ordering.Raft;
 namespace Ordo.Ordering.Tests.Raft.Cluster;
 
 /// <summary>
-/// One member: a real <see cref="RaftMachine"/> with a model disk, a clock of its own and a state that is simply the list of commands delivered.
+/// One member: a real <see cref="RaftMachine"/> with a model disk, a clock of its own and a state that is simply the
+/// list of commands delivered.
 /// </summary>
 internal sealed class Member(RaftOptions options)
 {
@@ -88,7 +89,9 @@ internal sealed class Member(RaftOptions options)
         Parts.Add(part);
         if (part.IsLast)
         {
-            Installing.Enqueue(new WholeSnapshot(part.Index, part.Term, [.. Parts.SelectMany(each => each.Bytes.ToArray())]));
+            Installing.Enqueue(
+                new WholeSnapshot(part.Index, part.Term, [.. Parts.SelectMany(each => each.Bytes.ToArray())])
+            );
         }
     }
 
@@ -110,12 +113,29 @@ internal sealed class Member(RaftOptions options)
     /// The state as bytes. Both ends name the author, so that pieces of two members' snapshots never pass for one.
     /// </summary>
     public WholeSnapshot MakeSnapshot(Term term) =>
-        new(Applied, term, Encoding.UTF8.GetBytes(string.Join('|', [$"{Id}", string.Join(' ', _state), .. Members is null ? Array.Empty<string>() : [Text(Members)], $"{Id}"])));
+        new(
+            Applied,
+            term,
+            Encoding.UTF8.GetBytes(
+                string.Join(
+                    '|',
+                    [
+                        $"{Id}",
+                        string.Join(' ', _state),
+                        .. Members is null ? Array.Empty<string>() : [Text(Members)],
+                        $"{Id}",
+                    ]
+                )
+            )
+        );
 
     public void Restore(WholeSnapshot snapshot)
     {
         var parts = Encoding.UTF8.GetString(snapshot.Bytes).Split('|');
-        Assert.True(parts.Length is 3 or 4 && parts[0] == parts[^1], "The snapshot is put together from two members' pieces.");
+        Assert.True(
+            parts.Length is 3 or 4 && parts[0] == parts[^1],
+            "The snapshot is put together from two members' pieces."
+        );
         _state.Clear();
         _state.AddRange(parts[1].Split(' ', StringSplitOptions.RemoveEmptyEntries));
         Members = MembersOf(snapshot);
@@ -124,7 +144,9 @@ internal sealed class Member(RaftOptions options)
 
     /// <summary>Who took part at the end of a snapshot; null when nobody had come or gone.</summary>
     public static Membership? MembersOf(WholeSnapshot snapshot) =>
-        Encoding.UTF8.GetString(snapshot.Bytes).Split('|') is [_, _, var text, _] ? Membership.Read(Convert.FromHexString(text)) : null;
+        Encoding.UTF8.GetString(snapshot.Bytes).Split('|') is [_, _, var text, _]
+            ? Membership.Read(Convert.FromHexString(text))
+            : null;
 
     private static string Text(Membership members)
     {

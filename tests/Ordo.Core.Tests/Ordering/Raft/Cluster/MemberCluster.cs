@@ -5,8 +5,8 @@ using Ordo.Ordering.Raft;
 namespace Ordo.Ordering.Tests.Raft.Cluster;
 
 /// <summary>
-/// Members and the network between them. Nothing happens by itself: whoever drives it decides which packet arrives, which flush ends, whose clock
-/// moves and who crashes.
+/// Members and the network between them. Nothing happens by itself: whoever drives it decides which packet arrives,
+/// which flush ends, whose clock moves and who crashes.
 /// </summary>
 internal sealed class MemberCluster
 {
@@ -29,7 +29,9 @@ internal sealed class MemberCluster
 
     public IReadOnlyList<Member> Members { get; }
 
-    /// <summary>Parts of snapshots wait for <see cref="WorkOnSnapshots"/>; otherwise they are read and written at once.</summary>
+    /// <summary>
+    /// Parts of snapshots wait for <see cref="WorkOnSnapshots"/>; otherwise they are read and written at once.
+    /// </summary>
     public bool SnapshotsTakeTime { get; init; }
 
     /// <summary>The packets under way, in the order in which they were sent.</summary>
@@ -117,7 +119,9 @@ internal sealed class MemberCluster
         EndTurn(member);
     }
 
-    /// <summary>The snapshot received is durable and becomes the state, unless the state is already beyond it.</summary>
+    /// <summary>
+    /// The snapshot received is durable and becomes the state, unless the state is already beyond it.
+    /// </summary>
     public bool CompleteInstall(Member member)
     {
         var snapshot = member.Installing.Dequeue();

@@ -4,8 +4,9 @@ using Ordo.Ordering.Raft;
 namespace Ordo.Ordering.Tests.Raft.Cluster;
 
 /// <summary>
-/// What one member's disk holds: exactly the batches whose flush was completed, and the newest snapshot. It follows the contract of
-/// <see cref="PersistBatch"/>: a batch voids what earlier ones hold behind its <see cref="PersistBatch.Previous"/>.
+/// What one member's disk holds: exactly the batches whose flush was completed, and the newest snapshot. It follows the
+/// contract of <see cref="PersistBatch"/>: a batch voids what earlier ones hold behind its
+/// <see cref="PersistBatch.Previous"/>.
 /// </summary>
 internal sealed class ModelDisk
 {
@@ -60,8 +61,12 @@ internal sealed class ModelDisk
         Commit = LogIndex.Max(Commit, batch.Commit);
         if (!Follows(batch))
         {
-            // An installed snapshot took the place of the log: what is on the disk before it belongs to another history, or ends earlier.
-            Assert.True(batch.Previous <= SnapshotIndex, $"A batch behind {batch.Previous} does not follow what is on the disk.");
+            // An installed snapshot took the place of the log: what is on the disk before it belongs to another
+            // history, or ends earlier.
+            Assert.True(
+                batch.Previous <= SnapshotIndex,
+                $"A batch behind {batch.Previous} does not follow what is on the disk."
+            );
             _entries.Clear();
             _base = batch.Previous;
             _baseTerm = batch.PreviousTerm;
@@ -101,7 +106,9 @@ internal sealed class ModelDisk
         _entries.RemoveRange(0, count);
     }
 
-    /// <summary>The term of an entry that a restart would find, or null; what the snapshot covers counts as found.</summary>
+    /// <summary>
+    /// The term of an entry that a restart would find, or null; what the snapshot covers counts as found.
+    /// </summary>
     public bool Holds(LogIndex index, Term term)
     {
         if (index <= SnapshotIndex)
@@ -117,13 +124,22 @@ internal sealed class ModelDisk
     public RaftRecovery Recover()
     {
         var snapshotTerm = Snapshot?.Term ?? default;
-        return new RaftRecovery(Term, Vote, SnapshotIndex, snapshotTerm, EntriesBehindSnapshot(snapshotTerm), Commit, Snapshot is null ? null : Member.MembersOf(Snapshot));
+        return new RaftRecovery(
+            Term,
+            Vote,
+            SnapshotIndex,
+            snapshotTerm,
+            EntriesBehindSnapshot(snapshotTerm),
+            Commit,
+            Snapshot is null ? null : Member.MembersOf(Snapshot)
+        );
     }
 
     private bool Follows(PersistBatch batch)
     {
         var kept = batch.Previous - _base;
-        return kept < 0 || (kept <= _entries.Count && batch.PreviousTerm == (kept == 0 ? _baseTerm : _entries[(int)kept - 1].Term));
+        return kept < 0
+            || (kept <= _entries.Count && batch.PreviousTerm == (kept == 0 ? _baseTerm : _entries[(int)kept - 1].Term));
     }
 
     private Entry[] EntriesBehindSnapshot(Term snapshotTerm)

@@ -4,5 +4,6 @@ namespace Ordo.Ordering.Tests.Raft.Cluster;
 internal sealed record WholeSnapshot(LogIndex Index, Term Term, byte[] Bytes)
 {
     /// <summary>What is there of it from a byte on.</summary>
-    public SnapshotPart From(long offset, int count) => new(Index, Term, offset, Bytes.Length, Bytes.AsMemory((int)offset, count));
+    public SnapshotPart From(long offset, int count) =>
+        new(Index, Term, offset, Bytes.Length, Bytes.AsMemory((int)offset, count));
 }

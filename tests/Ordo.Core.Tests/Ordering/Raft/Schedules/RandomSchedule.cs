@@ -6,8 +6,9 @@ using Ordo.Ordering.Tests.Raft.Cluster;
 namespace Ordo.Ordering.Tests.Raft.Schedules;
 
 /// <summary>
-/// One random history of a cluster, fixed by its seed: which packet arrives, is lost, doubled or overtaken, which flush ends, who crashes and comes back
-/// with what its disk holds, who compacts, asks for a barrier or hands leadership over. Afterwards the faults stop and the cluster must get well.
+/// One random history of a cluster, fixed by its seed: which packet arrives, is lost, doubled or overtaken, which flush
+/// ends, who crashes and comes back with what its disk holds, who compacts, asks for a barrier or hands leadership
+/// over. Afterwards the faults stop and the cluster must get well.
 /// </summary>
 internal sealed class RandomSchedule
 {
@@ -31,20 +32,47 @@ internal sealed class RandomSchedule
         _barriers = new BarriersCover(_ledger);
         ITurnObserver[] checks =
         [
-            .. watching, new OneLeaderPerTerm(), new LogMatching(), new PersistBeforeSend(), new OneOrder(), _ledger, _barriers,
+            .. watching,
+            new OneLeaderPerTerm(),
+            new LogMatching(),
+            new PersistBeforeSend(),
+            new OneOrder(),
+            _ledger,
+            _barriers,
         ];
         var voters = Enumerable.Range(1, _random.Chance(0.5) ? 3 : 5).Select(n => new MemberId(n)).ToArray();
         var changes = Often(3);
         var options = DrawOptions(voters, mayDisturb: changes == 0);
         var newcomers = Enumerable.Range(voters.Length + 1, _random.Below(3)).Select(n => new MemberId(n));
-        _cluster = new MemberCluster(voters.Concat(newcomers).Select(id => options with { Self = id }), seed, checks) { SnapshotsTakeTime = true };
+        _cluster = new MemberCluster(voters.Concat(newcomers).Select(id => options with { Self = id }), seed, checks)
+        {
+            SnapshotsTakeTime = true,
+        };
         _actions =
         [
-            ("delivered", 250, Deliver), ("tick", 40, Tick), ("flushed", 50, Flush), ("submitted", 20, Submit),
-            ("barrier", Often(6), Barrier), ("lost", Often(8), Lose), ("doubled", Often(8), Double), ("paused", Often(2), Pause),
-            ("crash", Often(1), Crash), ("restart", 4, Restart), ("compaction", Often(3), Compact), ("install", 8, Install), ("refused", Often(2), RefuseInstall), ("no room", Often(1), LoseRoom), ("room", 6, FindRoom),
-            ("load", 8, Load), ("parts", 20, WorkOnSnapshot), ("link down", Often(1), LinkDown), ("link up", Often(1), LinkUp), ("transfer", Often(1), Transfer),
-            ("cut", Often(2), Cut), ("heal", 3, _cluster.Heal), ("change asked", changes, Change),
+            ("delivered", 250, Deliver),
+            ("tick", 40, Tick),
+            ("flushed", 50, Flush),
+            ("submitted", 20, Submit),
+            ("barrier", Often(6), Barrier),
+            ("lost", Often(8), Lose),
+            ("doubled", Often(8), Double),
+            ("paused", Often(2), Pause),
+            ("crash", Often(1), Crash),
+            ("restart", 4, Restart),
+            ("compaction", Often(3), Compact),
+            ("install", 8, Install),
+            ("refused", Often(2), RefuseInstall),
+            ("no room", Often(1), LoseRoom),
+            ("room", 6, FindRoom),
+            ("load", 8, Load),
+            ("parts", 20, WorkOnSnapshot),
+            ("link down", Often(1), LinkDown),
+            ("link up", Often(1), LinkUp),
+            ("transfer", Often(1), Transfer),
+            ("cut", Often(2), Cut),
+            ("heal", 3, _cluster.Heal),
+            ("change asked", changes, Change),
         ];
         _weight = _actions.Sum(action => action.Weight);
     }
@@ -62,26 +90,29 @@ internal sealed class RandomSchedule
     }
 
     /// <summary>Each protection is sometimes off, and limits are so small that they are reached.</summary>
-    private RaftOptions DrawOptions(MemberId[] voters, bool mayDisturb) => new()
-    {
-        Self = voters[0],
-        Voters = voters,
-        ElectionTimeoutMin = TimeSpan.FromMilliseconds(150),
-        ElectionTimeoutMax = TimeSpan.FromMilliseconds(300),
-        HeartbeatInterval = TimeSpan.FromMilliseconds(30),
-        ClosedLinkStagger = TimeSpan.FromMilliseconds(_random.Chance(0.5) ? 20 : 0),
-        PreVote = !mayDisturb || _random.Chance(0.6), // Where members go, those who do not know it would campaign for ever.
-        CheckQuorum = _random.Chance(0.6),
-        ConflictHints = _random.Chance(0.6),
-        MaxAppendBytes = (int)_random.Between(1, 200),
-        MaxInflightAppends = (int)_random.Between(1, 5),
-        MaxPersistBytes = (int)_random.Between(1, 300),
-        SnapshotChunkBytes = (int)_random.Between(3, 60),
-        MaxDeliveredEntries = (int)_random.Between(1, 10),
-        SnapshotRetryAfter = TimeSpan.FromMilliseconds(_random.Between(0, 200)),
-    };
+    private RaftOptions DrawOptions(MemberId[] voters, bool mayDisturb) =>
+        new()
+        {
+            Self = voters[0],
+            Voters = voters,
+            ElectionTimeoutMin = TimeSpan.FromMilliseconds(150),
+            ElectionTimeoutMax = TimeSpan.FromMilliseconds(300),
+            HeartbeatInterval = TimeSpan.FromMilliseconds(30),
+            ClosedLinkStagger = TimeSpan.FromMilliseconds(_random.Chance(0.5) ? 20 : 0),
+            PreVote = !mayDisturb || _random.Chance(0.6), // Where members go, those who do not know it would campaign for ever.
+            CheckQuorum = _random.Chance(0.6),
+            ConflictHints = _random.Chance(0.6),
+            MaxAppendBytes = (int)_random.Between(1, 200),
+            MaxInflightAppends = (int)_random.Between(1, 5),
+            MaxPersistBytes = (int)_random.Between(1, 300),
+            SnapshotChunkBytes = (int)_random.Between(3, 60),
+            MaxDeliveredEntries = (int)_random.Between(1, 10),
+            SnapshotRetryAfter = TimeSpan.FromMilliseconds(_random.Between(0, 200)),
+        };
 
-    /// <summary>A seed leaves a kind of fault out, has it as usual, or much of it: so rare mixtures come up too.</summary>
+    /// <summary>
+    /// A seed leaves a kind of fault out, has it as usual, or much of it: so rare mixtures come up too.
+    /// </summary>
     private int Often(int weight) => weight * _random.Below(3) * 2;
 
     private void Step()
@@ -315,7 +346,9 @@ internal sealed class RandomSchedule
         var (now, member) = (leader.Machine.Members, AnyMember().Id);
         var voters = now.Voters.Where(voter => voter != member).ToList();
         var learners = now.Learners.Where(learner => learner != member).ToList();
-        (_random.Chance(0.5) || voters.Count == 0 ? voters : learners).AddRange(now.All.Contains(member) && voters.Count > 0 && _random.Chance(0.5) ? [] : [member]);
+        (_random.Chance(0.5) || voters.Count == 0 ? voters : learners).AddRange(
+            now.All.Contains(member) && voters.Count > 0 && _random.Chance(0.5) ? [] : [member]
+        );
         if (_cluster.Change(leader, new Membership(voters, learners)))
         {
             _totals.Count("changed");
@@ -340,7 +373,8 @@ internal sealed class RandomSchedule
     }
 
     /// <summary>
-    /// Without faults a leader comes, everything submitted then is delivered everywhere, and barriers hold, within ten simulated seconds.
+    /// Without faults a leader comes, everything submitted then is delivered everywhere, and barriers hold, within ten
+    /// simulated seconds.
     /// </summary>
     private void GetWell()
     {
@@ -368,7 +402,12 @@ internal sealed class RandomSchedule
             {
                 SubmitAgain(last);
             }
-            else if (TakePart(last).ToList() is { Count: > 0 } members && members.All(m => m.State.Contains(last)) && !Operate() && Agree(members))
+            else if (
+                TakePart(last).ToList() is { Count: > 0 } members
+                && members.All(m => m.State.Contains(last))
+                && !Operate()
+                && Agree(members)
+            )
             {
                 ExpectBarriers(members);
                 return;
@@ -382,17 +421,28 @@ internal sealed class RandomSchedule
             FairRound();
         }
 
-        Assert.Fail($"The cluster does not get well after the faults have stopped: {string.Join("; ", _cluster.Members.Select(Describe))}");
+        Assert.Fail(
+            $"The cluster does not get well after the faults have stopped: {string.Join("; ", _cluster.Members.Select(Describe))}"
+        );
     }
 
-    private static string Describe(Member member) => !member.IsUp ? $"{member.Id} is down"
-        : $"{member.Id} {member.Machine.Role} in {member.Machine.Term}, {member.Machine.CommitIndex} of {member.Machine.LastIndex}, voters {string.Join(' ', member.Machine.Members.Voters)}, learners {string.Join(' ', member.Machine.Members.Learners)}";
+    private static string Describe(Member member) =>
+        !member.IsUp
+            ? $"{member.Id} is down"
+            : $"{member.Id} {member.Machine.Role} in {member.Machine.Term}, {member.Machine.CommitIndex} of {member.Machine.LastIndex}, voters {string.Join(' ', member.Machine.Members.Voters)}, learners {string.Join(' ', member.Machine.Members.Learners)}";
 
     private void SubmitAgain(string command)
     {
-        if (_cluster.Members.FirstOrDefault(m => m.IsUp && m.Machine.Role == RaftRole.Leader) is { } leader
-            && !Enumerable.Range(0, (int)(leader.Machine.LastIndex - leader.Machine.BaseIndex))
-                .Any(i => leader.Machine.EntryAt(leader.Machine.BaseIndex + 1 + i).Command.Span.SequenceEqual(System.Text.Encoding.UTF8.GetBytes(command))))
+        if (
+            _cluster.Members.FirstOrDefault(m => m.IsUp && m.Machine.Role == RaftRole.Leader) is { } leader
+            && !Enumerable
+                .Range(0, (int)(leader.Machine.LastIndex - leader.Machine.BaseIndex))
+                .Any(i =>
+                    leader
+                        .Machine.EntryAt(leader.Machine.BaseIndex + 1 + i)
+                        .Command.Span.SequenceEqual(System.Text.Encoding.UTF8.GetBytes(command))
+                )
+        )
         {
             _cluster.Submit(leader, leader.Id, command);
         }
@@ -402,14 +452,20 @@ internal sealed class RandomSchedule
     private IEnumerable<Member> TakePart(string last) =>
         _cluster.Members.First(m => m.IsUp && m.State.Contains(last)).Machine.Members.All.Select(id => _cluster[id]);
 
-    private static bool Agree(List<Member> members) => members[0].Machine.Leader is { IsNone: false } leader && members.All(m => m.Machine.Leader == leader);
+    private static bool Agree(List<Member> members) =>
+        members[0].Machine.Leader is { IsNone: false } leader && members.All(m => m.Machine.Leader == leader);
 
-    /// <summary>Its operator stops whoever was removed, which would disturb the others for ever without pre-votes, and starts whoever takes part.</summary>
+    /// <summary>
+    /// Its operator stops whoever was removed, which would disturb the others for ever without pre-votes, and starts
+    /// whoever takes part.
+    /// </summary>
     /// <returns>Whether there was anything to do.</returns>
     private bool Operate()
     {
         var newest = _cluster.Members.Where(m => m.IsUp).MaxBy(m => m.Applied)!;
-        var members = (newest.Members ?? new Membership(newest.Options.Voters)).All.Union(newest.Machine.Members.All).ToList(); // A change under way needs both.
+        var members = (newest.Members ?? new Membership(newest.Options.Voters))
+            .All.Union(newest.Machine.Members.All)
+            .ToList(); // A change under way needs both.
         var wrong = _cluster.Members.Where(m => m.IsUp != members.Contains(m.Id)).ToList();
         foreach (var member in wrong)
         {
@@ -435,7 +491,10 @@ internal sealed class RandomSchedule
             FairRound();
         }
 
-        Assert.True(_barriers.Passed >= passed + members.Count, "A barrier does not hold although there are no faults.");
+        Assert.True(
+            _barriers.Passed >= passed + members.Count,
+            "A barrier does not hold although there are no faults."
+        );
     }
 
     private void FairRound()

@@ -6,8 +6,8 @@ using Ordo.Ordering.Tests.Raft.Traces;
 namespace Ordo.Ordering.Tests.Raft.Schedules;
 
 /// <summary>
-/// Raft under thousands of random schedules, with every checker watching. <c>ORDO_SEED=n</c> replays one seed and prints its whole trace;
-/// <c>ORDO_SEEDS=n</c> runs that many instead of the usual number.
+/// Raft under thousands of random schedules, with every checker watching. <c>ORDO_SEED=n</c> replays one seed and
+/// prints its whole trace; <c>ORDO_SEEDS=n</c> runs that many instead of the usual number.
 /// </summary>
 public sealed class RandomScheduleTests
 {
@@ -15,7 +15,19 @@ public sealed class RandomScheduleTests
 
     private static readonly string[] Faults =
     [
-        "lost", "doubled", "paused", "crash", "restart", "compaction", "installed", "link down", "link up", "transfer", "cut", "barrier passed", "changed",
+        "lost",
+        "doubled",
+        "paused",
+        "crash",
+        "restart",
+        "compaction",
+        "installed",
+        "link down",
+        "link up",
+        "transfer",
+        "cut",
+        "barrier passed",
+        "changed",
     ];
 
     [Fact]
@@ -27,7 +39,10 @@ public sealed class RandomScheduleTests
             return;
         }
 
-        var seeds = int.Parse(Environment.GetEnvironmentVariable("ORDO_SEEDS") ?? $"{UsualSeeds}", CultureInfo.InvariantCulture);
+        var seeds = int.Parse(
+            Environment.GetEnvironmentVariable("ORDO_SEEDS") ?? $"{UsualSeeds}",
+            CultureInfo.InvariantCulture
+        );
         var totals = new ScheduleTotals();
         var watch = Stopwatch.StartNew();
         foreach (var next in TestSeed.Range(seeds / 2, seeds - (seeds / 2)))
@@ -50,7 +65,10 @@ public sealed class RandomScheduleTests
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            throw new InvalidOperationException($"Seed {seed} fails; ORDO_SEED={seed} prints its trace. {e.Message}", e);
+            throw new InvalidOperationException(
+                $"Seed {seed} fails; ORDO_SEED={seed} prints its trace. {e.Message}",
+                e
+            );
         }
     }
 

@@ -5,7 +5,8 @@ internal sealed class ScheduleTotals
 {
     private readonly SortedDictionary<string, long> _counts = new(StringComparer.Ordinal);
 
-    public IEnumerable<string> Missing(IEnumerable<string> kinds) => kinds.Where(kind => _counts.GetValueOrDefault(kind) == 0);
+    public IEnumerable<string> Missing(IEnumerable<string> kinds) =>
+        kinds.Where(kind => _counts.GetValueOrDefault(kind) == 0);
 
     public void Count(string kind, long times = 1) => _counts[kind] = _counts.GetValueOrDefault(kind) + times;
 

@@ -4,8 +4,8 @@ using Ordo.Ordering.Tests.Raft.Cluster;
 namespace Ordo.Ordering.Tests.Raft.Traces;
 
 /// <summary>
-/// Picks packets by words: <c>1->2</c>, <c>1->*</c> or <c>*->2</c> for the link, the kind of message, <c>#2</c> for the second of those; no word means
-/// all.
+/// Picks packets by words: <c>1->2</c>, <c>1->*</c> or <c>*->2</c> for the link, the kind of message, <c>#2</c> for the
+/// second of those; no word means all.
 /// </summary>
 internal sealed class PacketFilter
 {

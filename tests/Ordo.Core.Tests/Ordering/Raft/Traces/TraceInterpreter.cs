@@ -8,12 +8,15 @@ using Ordo.Ordering.Tests.Raft.Cluster;
 namespace Ordo.Ordering.Tests.Raft.Traces;
 
 /// <summary>
-/// Carries out the commands of a script on a cluster of real machines. Everything is explicit: a message arrives with <c>deliver</c>, a flush ends with
-/// <c>persist</c>, time passes with <c>tick</c>. The commands are listed in the README beside the scripts. The checkers watch every turn here too.
+/// Carries out the commands of a script on a cluster of real machines. Everything is explicit: a message arrives with
+/// <c>deliver</c>, a flush ends with <c>persist</c>, time passes with <c>tick</c>. The commands are listed in the
+/// README beside the scripts. The checkers watch every turn here too.
 /// </summary>
 internal sealed class TraceInterpreter
 {
-    /// <summary>How a line starts that no trace may hold: a checker, an invariant or a command of the script failed.</summary>
+    /// <summary>
+    /// How a line starts that no trace may hold: a checker, an invariant or a command of the script failed.
+    /// </summary>
     public const string Failure = "FAILS";
 
     private const int MaxSteps = 10_000;
@@ -45,7 +48,8 @@ internal sealed class TraceInterpreter
             ["release"] = _ => _held.Clear(),
             ["settle"] = _ => Settle(),
             ["quietly"] = Quietly,
-            ["network"] = words => Pick(words).ForEach(p => _trace.Write($"{p.From}->{p.To} {TraceText.Of(p.Message)}")),
+            ["network"] = words =>
+                Pick(words).ForEach(p => _trace.Write($"{p.From}->{p.To} {TraceText.Of(p.Message)}")),
             ["persist"] = words => Cluster.CompleteFlush(At(words, 0)),
             ["install"] = Install,
             ["refuse"] = words => Cluster.RefuseInstall(At(words, 0)),
@@ -74,7 +78,8 @@ internal sealed class TraceInterpreter
                 Run(command.Split(' ', StringSplitOptions.RemoveEmptyEntries));
             }
         }
-        catch (Exception e) when (e is OrderInvariantException or InvalidOperationException or Xunit.Sdk.IAssertionException)
+        catch (Exception e)
+            when (e is OrderInvariantException or InvalidOperationException or Xunit.Sdk.IAssertionException)
         {
             _trace.Silent = false;
             _trace.Write($"{Failure}: {e.Message}");
@@ -85,7 +90,8 @@ internal sealed class TraceInterpreter
 
     private static long Number(string word) => long.Parse(word.TrimStart('#'), CultureInfo.InvariantCulture);
 
-    private static TimeSpan Span(string word) => TimeSpan.FromMilliseconds(Number(word.Replace("ms", "", StringComparison.Ordinal)));
+    private static TimeSpan Span(string word) =>
+        TimeSpan.FromMilliseconds(Number(word.Replace("ms", "", StringComparison.Ordinal)));
 
     private void Run(string[] words)
     {
@@ -99,12 +105,15 @@ internal sealed class TraceInterpreter
 
     private Member At(string[] words, int place) => Cluster[new MemberId((int)Number(words[place]))];
 
-    private IEnumerable<Member> Named(string word) => word == "all" ? Cluster.Members.Where(m => m.IsUp) : [At([word], 0)];
+    private IEnumerable<Member> Named(string word) =>
+        word == "all" ? Cluster.Members.Where(m => m.IsUp) : [At([word], 0)];
 
     private List<Packet> Pick(string[] words)
     {
         var picked = new PacketFilter(words).Pick(Cluster.Network);
-        return picked.Count > 0 ? picked : throw new InvalidOperationException($"No packet `{string.Join(' ', words)}` is under way.");
+        return picked.Count > 0
+            ? picked
+            : throw new InvalidOperationException($"No packet `{string.Join(' ', words)}` is under way.");
     }
 
     private void Form(string[] words)
@@ -119,7 +128,14 @@ internal sealed class TraceInterpreter
         _cluster = new MemberCluster(
             all.Select(id => TraceOptions.Read(id, voters, settings)),
             seed: 1,
-            _trace, new OneLeaderPerTerm(), new LogMatching(), new PersistBeforeSend(), new OneOrder(), ledger, new BarriersCover(ledger));
+            _trace,
+            new OneLeaderPerTerm(),
+            new LogMatching(),
+            new PersistBeforeSend(),
+            new OneOrder(),
+            ledger,
+            new BarriersCover(ledger)
+        );
     }
 
     private void PrepareDisk(string[] words)
@@ -127,10 +143,21 @@ internal sealed class TraceInterpreter
         var member = At(words, 0);
         var settings = words[1..].Select(word => word.Split('=')).ToDictionary(parts => parts[0], parts => parts[1]);
         var terms = settings.GetValueOrDefault("log", "").Split(',', StringSplitOptions.RemoveEmptyEntries);
-        var entries = terms.Select((term, place) =>
-            new Entry(new LogIndex(place + 1), new Term(Number(term)), EntryKind.Command, Encoding.UTF8.GetBytes($"{term}@{place + 1}")));
+        var entries = terms.Select(
+            (term, place) =>
+                new Entry(
+                    new LogIndex(place + 1),
+                    new Term(Number(term)),
+                    EntryKind.Command,
+                    Encoding.UTF8.GetBytes($"{term}@{place + 1}")
+                )
+        );
         member.Disk.Prepare(
-            new Term(Number(settings["term"])), new MemberId((int)Number(settings.GetValueOrDefault("vote", "0"))), snapshot: null, entries);
+            new Term(Number(settings["term"])),
+            new MemberId((int)Number(settings.GetValueOrDefault("vote", "0"))),
+            snapshot: null,
+            entries
+        );
         member.Stop();
         Cluster.Restart(member);
     }
@@ -144,7 +171,9 @@ internal sealed class TraceInterpreter
         }
     }
 
-    /// <summary>Time passes for a member that has no turn meanwhile: what arrives next comes before its timers.</summary>
+    /// <summary>
+    /// Time passes for a member that has no turn meanwhile: what arrives next comes before its timers.
+    /// </summary>
     private void Pause(string[] words)
     {
         foreach (var member in Named(words[0]))
@@ -161,7 +190,10 @@ internal sealed class TraceInterpreter
         Cluster.Tick(member);
     }
 
-    /// <summary>Everybody's patience with the old leader ends, the member campaigns, and everything settles; only the outcome is written.</summary>
+    /// <summary>
+    /// Everybody's patience with the old leader ends, the member campaigns, and everything settles; only the outcome is
+    /// written.
+    /// </summary>
     private void Elect(string[] words)
     {
         var silent = _trace.Silent;
@@ -196,7 +228,9 @@ internal sealed class TraceInterpreter
 
     private void Change(string[] words)
     {
-        var lists = words[1..].Select(word => word.Split('=')).ToDictionary(parts => parts[0], parts => parts[1].Split(',').Select(id => new MemberId((int)Number(id))));
+        var lists = words[1..]
+            .Select(word => word.Split('='))
+            .ToDictionary(parts => parts[0], parts => parts[1].Split(',').Select(id => new MemberId((int)Number(id))));
         if (!Cluster.Change(At(words, 0), new Membership(lists["voters"], lists.GetValueOrDefault("learners"))))
         {
             _trace.Write($"{words[0]} refuses the change");
@@ -253,7 +287,9 @@ internal sealed class TraceInterpreter
         }
     }
 
-    /// <summary>Packets arrive in the order sent, then flushes, loads and installs end, until nothing is left; no time passes.</summary>
+    /// <summary>
+    /// Packets arrive in the order sent, then flushes, loads and installs end, until nothing is left; no time passes.
+    /// </summary>
     private void Settle()
     {
         for (var steps = 0; DeliverNext() || FinishDiskWork(); steps++)

@@ -5,7 +5,9 @@ using Ordo.Ordering.Tests.Raft.Cluster;
 
 namespace Ordo.Ordering.Tests.Raft.Traces;
 
-/// <summary>Writes down what every turn did, one line for each effect, in the order in which the driver has to carry them out.</summary>
+/// <summary>
+/// Writes down what every turn did, one line for each effect, in the order in which the driver has to carry them out.
+/// </summary>
 internal sealed class TraceRecorder : ITurnObserver
 {
     private readonly StringBuilder _text = new();

@@ -3,7 +3,8 @@ using System.Text;
 namespace Ordo.Ordering.Tests.Raft.Traces;
 
 /// <summary>
-/// A script: blocks of comment lines, command lines, a line <c>----</c> and the trace expected from the commands, with an empty line between blocks.
+/// A script: blocks of comment lines, command lines, a line <c>----</c> and the trace expected from the commands, with
+/// an empty line between blocks.
 /// </summary>
 internal sealed class TraceScript
 {
@@ -18,11 +19,16 @@ internal sealed class TraceScript
             var lines = block.Trim('\n').Split('\n');
             var end = Array.IndexOf(lines, Separator);
             var head = end < 0 ? lines : lines[..end];
-            _blocks.Add((string.Join('\n', head), end < 0 ? "" : string.Concat(lines[(end + 1)..].Select(l => l + "\n"))));
+            _blocks.Add(
+                (string.Join('\n', head), end < 0 ? "" : string.Concat(lines[(end + 1)..].Select(l => l + "\n")))
+            );
         }
     }
 
-    /// <summary>Runs every block through <paramref name="run"/>, which turns one command into its trace. The result is the whole script anew.</summary>
+    /// <summary>
+    /// Runs every block through <paramref name="run"/>, which turns one command into its trace. The result is the whole
+    /// script anew.
+    /// </summary>
     public string Replay(Func<IEnumerable<string>, string> run)
     {
         var text = new StringBuilder();

@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Ordo.Ordering.Tests.Raft.Traces;
 
 /// <summary>
-/// Every rule of Raft as a text: commands and the trace they must give. With <c>ORDO_REWRITE=1</c> in the environment the expected traces are written anew
-/// into the source tree, and the difference is what has to be reviewed.
+/// Every rule of Raft as a text: commands and the trace they must give. With <c>ORDO_REWRITE=1</c> in the environment
+/// the expected traces are written anew into the source tree, and the difference is what has to be reviewed.
 /// </summary>
 public sealed class TraceTests
 {
@@ -39,5 +39,6 @@ public sealed class TraceTests
         Assert.DoesNotContain(TraceInterpreter.Failure, actual, StringComparison.Ordinal);
     }
 
-    private static string SourceFolder([CallerFilePath] string thisFile = "") => Path.Combine(Path.GetDirectoryName(thisFile)!, "Scripts");
+    private static string SourceFolder([CallerFilePath] string thisFile = "") =>
+        Path.Combine(Path.GetDirectoryName(thisFile)!, "Scripts");
 }
