@@ -1,7 +1,6 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Ordo.Architecture.Tests.Layout;
-using Ordo.Architecture.Tests.Purity;
 
 namespace Ordo.Architecture.Tests.Systems;
 

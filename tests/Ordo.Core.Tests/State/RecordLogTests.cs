@@ -1,5 +1,3 @@
-using Ordo.Machine;
-
 namespace Ordo.State.Tests;
 
 public sealed class RecordLogTests

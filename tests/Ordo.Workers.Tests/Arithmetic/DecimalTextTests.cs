@@ -1,6 +1,5 @@
 using System.Numerics;
 using System.Text;
-using FsCheck;
 using FsCheck.Fluent;
 using Ordo.Workers.Machine.Arithmetic;
 
