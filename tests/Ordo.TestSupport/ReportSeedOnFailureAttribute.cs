@@ -12,7 +12,8 @@ public sealed class ReportSeedOnFailureAttribute : BeforeAfterTestAttribute
         // xUnit reports an exception from here together with the exception that failed the test.
         if (TestContext.Current.TestState?.Result == TestResult.Failed && TestSeed.WasUsedBy(test.UniqueID))
         {
-            Assert.Fail($"This test is randomized. Replay it with ORDO_TEST_SEED={TestSeed.Value}.");
+            var option = TestRun.Tier == TestTier.Default ? "" : $" --{TestRun.Tier.ToString().ToLowerInvariant()}";
+            Assert.Fail($"This test is randomized. To replay it, run: ORDO_TEST_SEED={TestSeed.Value} ./test{option}");
         }
     }
 }

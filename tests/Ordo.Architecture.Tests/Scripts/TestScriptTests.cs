@@ -9,22 +9,35 @@ public sealed class TestScriptTests : IDisposable
 {
     private readonly Sandbox _sandbox = new("test");
 
+    public TestScriptTests() =>
+        _sandbox.Environment["PATH"] = $"{_sandbox.PathOf("bin")}:{Environment.GetEnvironmentVariable("PATH")}";
+
     public void Dispose() => _sandbox.Dispose();
 
     [Theory]
     [InlineData("failed: 0, succeeded: 5, skipped: 1", 0, "5 passed, 0 failed, 1 skipped")]
     [InlineData("failed: 2, succeeded: 5, skipped: 0", 2, "5 passed, 2 failed, 0 skipped")]
     [InlineData("failed: 0, succeeded: 5, skipped: 0", 134, "5 passed, 1 failed, 0 skipped")] // A test program crashed.
-    [InlineData("error CS1002: ; expected", 1, "0 passed, 1 failed, 0 skipped")]
+    [InlineData("failed: 2, succeeded: 5, skipped: 0", 0, "5 passed, 2 failed, 0 skipped")]
     public async Task The_last_line_and_the_exit_code_follow_the_test_run(string summary, int exitCode, string lastLine)
     {
         var output = summary.Replace(", ", "\n  ", StringComparison.Ordinal);
         _sandbox.WriteProgram("bin/dotnet", $"[[ $1 == test ]] || exit 0\necho '  {output}'\nexit {exitCode}");
-        _sandbox.Environment["PATH"] = $"{_sandbox.PathOf("bin")}:{Environment.GetEnvironmentVariable("PATH")}";
 
         var outcome = await _sandbox.Run();
 
         Assert.Equal(lastLine, outcome.Output.TrimEnd().Split('\n')[^1]);
-        Assert.Equal(exitCode == 0, outcome.ExitCode == 0);
+        Assert.Equal(lastLine.Contains(" 0 failed", StringComparison.Ordinal), outcome.ExitCode == 0);
+    }
+
+    [Fact]
+    public async Task A_build_error_fails_the_run_although_the_previous_build_would_pass()
+    {
+        _sandbox.WriteProgram("bin/dotnet", "[[ $1 == build ]] && exit 1\necho '  succeeded: 5'");
+
+        var outcome = await _sandbox.Run();
+
+        Assert.EndsWith("0 passed, 1 failed, 0 skipped\n", outcome.Output, StringComparison.Ordinal);
+        Assert.NotEqual(0, outcome.ExitCode);
     }
 }

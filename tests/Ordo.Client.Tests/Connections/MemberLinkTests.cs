@@ -39,7 +39,7 @@ public sealed class MemberLinkTests
         await using var member = await FakeMember.StartAsync(new FakeCluster());
         using var channel = new MemberChannel(
             new Uri($"http://{member.Address}"),
-            ClientSettings.Of(new OrdoClientOptions(), TimeProvider.System, Random.Shared)
+            ClientSettings.Of(new OrdoClientOptions(), TimeProvider.System, new LockedRandom(TestSeed.Get()))
         );
         using var cancel = new CancellationTokenSource();
         member.Hold = _ => new TaskCompletionSource().Task;
@@ -148,7 +148,7 @@ public sealed class MemberLinkTests
     private static readonly Uri Nobody = new("http://127.0.0.1:1");
 
     private static MemberChannel Channel() =>
-        new(Nobody, ClientSettings.Of(new OrdoClientOptions(), TimeProvider.System, Random.Shared));
+        new(Nobody, ClientSettings.Of(new OrdoClientOptions(), TimeProvider.System, new LockedRandom(TestSeed.Get())));
 
     private static TimeSpan At(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 }

@@ -112,7 +112,7 @@ public sealed class ClosedTests
         var held = new TaskCompletionSource();
         member.Hold = _ => held.Task;
         var options = World.Options(members: member);
-        var client = new OrdoClient(ClientSettings.Of(options, TimeProvider.System, Random.Shared));
+        var client = new OrdoClient(ClientSettings.Of(options, TimeProvider.System, new LockedRandom(TestSeed.Get())));
         var call = client.Sequence("orders").NextAsync().AsTask();
         var read = client.Sequence("orders").GetAsync();
         await reached.Task;

@@ -8,7 +8,7 @@ public sealed class ModelTests
     public void The_state_answers_like_the_naive_model()
     {
         var seen = new HashSet<(ApplyOutcome, CommandStatus, bool)>();
-        foreach (var seed in TestSeed.Range(TestRun.Rounds(defaultTier: 8, higherTiers: 20)))
+        foreach (var seed in TestSeed.Range(20))
         {
             Compare(new Traffic(seed), seed, seen);
             Compare(new Traffic(seed, ofTopics: true), seed, seen);

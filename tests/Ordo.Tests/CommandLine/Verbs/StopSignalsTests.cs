@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Globalization;
 using System.Runtime.InteropServices;
 
 namespace Ordo.CommandLine.Tests.Verbs;
@@ -22,18 +20,11 @@ public sealed class StopSignalsTests
             later.Release();
         });
 
-        await HangUp();
+        Signals.HangUpProcess(Environment.ProcessId);
         await stopped.Task.WaitAsync(TestContext.Current.CancellationToken);
         await later.WaitAsync(TestContext.Current.CancellationToken);
-        await HangUp();
+        Signals.HangUpProcess(Environment.ProcessId);
         await later.WaitAsync(TestContext.Current.CancellationToken);
         Assert.Equal(1, told);
-    }
-
-    private static async Task HangUp()
-    {
-        using var kill = Process.Start("kill", ["-HUP", Environment.ProcessId.ToString(CultureInfo.InvariantCulture)]);
-        await kill.WaitForExitAsync(TestContext.Current.CancellationToken);
-        Assert.Equal(0, kill.ExitCode);
     }
 }
