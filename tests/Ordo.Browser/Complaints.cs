@@ -33,7 +33,7 @@ public sealed class Complaints
     {
         lock (_all)
         {
-            Assert.Empty(_all);
+            Assert.True(_all.Count == 0, $"The browser reported:\n{string.Join('\n', _all.Distinct())}");
         }
     }
 

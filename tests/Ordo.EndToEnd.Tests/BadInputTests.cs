@@ -361,9 +361,13 @@ public sealed class BadInputTests
 
         await cluster.StartAgainAsync(ready: [1, 2]);
         Assert.Equal(2, (await cluster.Member(1).NextAsync("invoices")).First);
-        var unready = await cluster.Member(3).SendAsync(HttpMethod.Get, "health/ready");
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, unready.Status);
-        Assert.Contains("directory", unready.Text, StringComparison.Ordinal);
+        await Until.TrueAsync("member 3 reports its empty directory", async () =>
+        {
+            var readiness = await cluster.Member(3).TrySendAsync(HttpMethod.Get, "health/ready");
+            Assert.NotEqual(HttpStatusCode.OK, readiness?.Status);
+            return readiness is { Status: HttpStatusCode.ServiceUnavailable }
+                && readiness.Text.Contains("directory", StringComparison.Ordinal);
+        });
 
         // With one more member gone there is no majority: the emptied one does not stand in for it.
         cluster.KillMember(2);

@@ -13,12 +13,9 @@ public sealed class CrowdTests
         using var folder = new TemporaryFolder();
         var port = MemberPorts.Base(3);
         await using var up = RunningProgram.Shell(folder.Path, $"ulimit -n 1024; exec ./ordo up --base-port {port}");
-        await up.LineAsync(line => line.StartsWith("ready: ", StringComparison.Ordinal));
-        Assert.Contains(
-            "may have 1024 files open",
-            Assert.Single(up.Errors, line => line.Contains(" warn: ", StringComparison.Ordinal)),
-            StringComparison.Ordinal
-        );
+        await up.LineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
+        await up.ErrorAsync(line => line.Contains("may have 1024 files open", StringComparison.Ordinal));
+        Assert.Single(up.Errors, ServedCluster.IsWarning);
 
         var clients = await Task.WhenAll(Enumerable.Range(0, 1500).Select(_ => StayAsync(port + 10)));
         await up.ErrorAsync(line => line.Contains("The API port has its 182 connections", StringComparison.Ordinal));
@@ -32,7 +29,10 @@ public sealed class CrowdTests
             $"127.0.0.1:{port + 10},{port + 20}"
         );
         Assert.Equal(["1", "2"], ids.Succeeded());
-        Assert.Equal(182, clients.Count(client => !client.Poll(0, SelectMode.SelectRead) || client.Available > 0));
+        await Until.TrueAsync(
+            () => $"182 open connections, not {clients.Count(IsOpen)}",
+            () => Task.FromResult(clients.Count(IsOpen) == 182)
+        );
         Array.ForEach(clients, client => client.Dispose());
         Assert.False(up.Exited.IsCompleted);
     }
@@ -55,6 +55,8 @@ public sealed class CrowdTests
         Assert.Equal(0, await cluster.Up.StopAsync()); // What was under way has ended, and is told if it ever is.
         Assert.DoesNotContain(cluster.Up.Errors, line => line.Contains("Exception", StringComparison.Ordinal));
     }
+
+    private static bool IsOpen(Socket client) => !client.Poll(0, SelectMode.SelectRead) || client.Available > 0;
 
     /// <summary>A client that has asked something, and keeps its connection.</summary>
     private static async Task<Socket> StayAsync(int port)

@@ -91,10 +91,18 @@ public sealed class FirstMinuteTests
     public async Task Status_names_every_member_and_the_leader()
     {
         await using var cluster = await UpCluster.StartAsync();
-        var leader = await cluster.LeaderAsync();
 
-        var lines = await cluster.PrintedAsync("cluster", "status");
-        Assert.StartsWith($"leader: member {leader}, term ", lines[0], StringComparison.Ordinal);
+        // On a busy machine the leader can change at any time, so wait for output that names the current one.
+        IReadOnlyList<string> lines = [];
+        await Until.TrueAsync(
+            () => $"the status names the leader: {lines[0]}",
+            async () =>
+            {
+                lines = await cluster.PrintedAsync("cluster", "status");
+                return lines[0]
+                    .StartsWith($"leader: member {await cluster.LeaderAsync()}, term ", StringComparison.Ordinal);
+            }
+        );
         Assert.Equal(5, lines.Count);
         Assert.All(cluster.Members, member =>
             Assert.Matches($"^{member.Id} .* {member.Address}$", lines[member.Id + 1])

@@ -14,7 +14,9 @@ public sealed class LostLeaderTests
     {
         await using var cluster = await ServedCluster.StartAsync(3, prepare: WithLongElections);
         var leader = await cluster.LeaderAsync();
-        Assert.All(cluster.Members, member => Assert.DoesNotContain(cluster.ErrorsOf(member.Id), IsWarning));
+        Assert.All(cluster.Members, member =>
+            Assert.DoesNotContain(cluster.ErrorsOf(member.Id), ServedCluster.IsWarning)
+        );
 
         await cluster.KillAsync(leader);
         var others = cluster.Members.Where(member => member.Id != leader).ToList();
@@ -38,19 +40,6 @@ public sealed class LostLeaderTests
         Assert.Equal(1, (await cluster.Member(1).NextAsync("invoices")).First);
     }
 
-    /// <summary>
-    /// Whether something is wrong; on a busy machine a member that starts late is out of reach for the others until
-    /// then.
-    /// </summary>
-    private static bool IsWarning(string line) =>
-        line.Contains(" warn: ", StringComparison.Ordinal)
-        && !line.Contains(" is out of reach for ", StringComparison.Ordinal);
-
-    private static void WithLongElections(ServedCluster cluster)
-    {
-        var path = Path.Combine(cluster.Folder, "ordo.json");
-        var file = JsonNode.Parse(File.ReadAllText(path))!;
-        file["election"] = new JsonObject { ["timeoutMinMs"] = 10_000, ["timeoutMaxMs"] = 11_000 };
-        File.WriteAllText(path, file.ToJsonString());
-    }
+    private static void WithLongElections(ServedCluster cluster) =>
+        cluster.Configure("election", new JsonObject { ["timeoutMinMs"] = 10_000, ["timeoutMaxMs"] = 11_000 });
 }

@@ -1,4 +1,8 @@
 using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
 using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
@@ -77,6 +81,42 @@ public sealed class MembersTests
     }
 
     [Fact]
+    public async Task Promote_reports_the_new_role_although_the_first_server_has_not_applied_the_change()
+    {
+        await using var follower = await StartFakeMemberAsync(Results.StatusCode(503), roleOfMember4: "learner");
+        await using var leader = await StartFakeMemberAsync(
+            Results.Json(new { member = 4 }),
+            roleOfMember4: "follower"
+        );
+        var servers = $"{follower.Urls.Single()},{leader.Urls.Single()}";
+
+        var promoted = await RunningProgram.RunOrdoAsync(
+            Path.GetTempPath(),
+            "cluster",
+            "promote",
+            "4",
+            "--server",
+            servers
+        );
+
+        Assert.Equal(["member 4 votes"], promoted.Succeeded());
+
+        static async Task<WebApplication> StartFakeMemberAsync(IResult responseToChange, string roleOfMember4)
+        {
+            var builder = WebApplication.CreateSlimBuilder();
+            builder.Logging.ClearProviders();
+            builder.WebHost.UseUrls($"http://127.0.0.1:{FreePorts.Tcp()}");
+            var member = builder.Build();
+            member.MapPost("/v1/cluster/members", () => responseToChange);
+            member.MapGet("/v1/cluster", () =>
+                new { leader = 2, members = new[] { new { id = 4, role = roleOfMember4 } } }
+            );
+            await member.StartAsync();
+            return member;
+        }
+    }
+
+    [Fact]
     public async Task A_member_that_moved_is_found_where_it_says()
     {
         await using var cluster = await ServedCluster.StartAsync(3);
@@ -96,7 +136,8 @@ public sealed class MembersTests
         using var there = new MemberApi(3, $"127.0.0.1:{moved}");
         await Until.TrueAsync("the member is ready where it is now", there.IsReadyAsync);
         Assert.Equal(1, (await there.NextAsync("invoices")).First);
-        await cluster.KillAsync(await cluster.LeaderAsync() == 1 ? 2 : 1); // From now on it is needed.
+        var leader = await MemberApi.LeaderOfAsync([cluster.Member(1), cluster.Member(2), there]);
+        await cluster.KillAsync(leader == 1 ? 2 : 1); // From now on it is needed.
         Assert.Equal(2, (await there.NextAsync("invoices")).First);
     }
 

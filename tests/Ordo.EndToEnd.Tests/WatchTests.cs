@@ -16,7 +16,11 @@ public sealed class WatchTests
 
         Assert.Equal(Enumerable.Range(1, watch.Output.Count).Select(id => $"{id}"), watch.Output);
         Assert.StartsWith($"ordo: {watch.Output.Count} ids in ", Assert.Single(watch.Errors), StringComparison.Ordinal);
-        Assert.Equal([$"{watch.Output.Count + 1}"], await cluster.PrintedAsync("next", "invoices"));
+
+        // The command waits one second for its last request. After that it reports the outcome as unknown.
+        var unknown = watch.Errors[0].Contains("1 unknown", StringComparison.Ordinal) ? 1 : 0;
+        var next = (await cluster.Member(1).NextAsync("invoices")).First;
+        Assert.InRange(next, watch.Output.Count + 1, watch.Output.Count + 1 + unknown);
     }
 
     [Fact]
@@ -36,7 +40,7 @@ public sealed class WatchTests
             Enumerable.Range(1, watch.Output.Count),
             watch.Output.Select(line => Read(line).GetProperty("first").GetInt32())
         );
-        Assert.Matches(" [1-9][0-9]* reconnects?$", Assert.Single(watch.Errors)); // One, and more when the machine is too busy for the next member to answer in time.
+        Assert.Matches(@" [1-9][0-9]* reconnects?\b", Assert.Single(watch.Errors)); // One, and more when the machine is too busy for the next member to answer in time.
     }
 
     [Fact]

@@ -63,6 +63,26 @@ public sealed class ScoreboardPageTests(Chromium chromium, OneCommand games)
         complaints.None();
     }
 
+    [Fact]
+    public async Task The_pages_can_be_used_before_the_first_update_arrives()
+    {
+        var page = await chromium.NewPageAsync();
+        var complaints = new Complaints(page) { MayLoseServer = true };
+        await page.Clock.InstallAsync();
+        await page.RouteAsync("**/watch/*", route => route.AbortAsync());
+
+        await page.GotoAsync($"http://{games.FrontEnd(0)}/");
+        await page.GetByRole(AriaRole.Button, new() { Name = "Send requests" }).ClickAsync();
+        await page.Clock.RunForAsync(100); // Long enough for the timer that sends the requests.
+
+        await page.GotoAsync($"http://{games.FrontEnd(0)}/cacofonix");
+        await page.GetByLabel("Your secret").FillAsync(RunningGames.Secret);
+        await page.RunAndWaitForResponseAsync(() => page.Keyboard.PressAsync("Enter"), "**/signIn/*");
+        await page.UnrouteAllAsync();
+        await Expect(page.Locator("#result")).ToHaveTextAsync("Signed in.");
+        complaints.None();
+    }
+
     [Theory]
     [InlineData("http://elsewhere.example:10000")]
     [InlineData("null")]

@@ -96,7 +96,14 @@ internal sealed class LoadRun(ILoad load, Recorder recorder, TimeProvider clock)
         var costsBefore = load.Costs();
         var (bytesBefore, cpuBefore) = (GC.GetTotalAllocatedBytes(precise: true), Environment.CpuUsage.TotalTime);
         var (from, began) = (recorder.Count, Stopwatch.GetTimestamp());
-        await WaitAsync(plan.Time, calling, stop);
+
+        // A stall, such as an election, can outlast a short measurement. The measurement then continues until a request
+        // completes or times out, and the stall shows in the result.
+        do
+        {
+            await WaitAsync(plan.Time, calling, stop);
+        } while (recorder.Count == from && !calling.IsCompleted);
+
         var (until, seconds) = (recorder.Count, Stopwatch.GetElapsedTime(began).TotalSeconds);
         var (cpu, bytes) = (
             Environment.CpuUsage.TotalTime - cpuBefore,

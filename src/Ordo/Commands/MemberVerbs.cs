@@ -44,15 +44,11 @@ internal static class MemberVerbs
         verb.SetAction(parsed =>
         {
             var isLearner = parsed.GetValue(learner);
-            Follow(
-                parsed,
-                servers,
-                Change(
-                    parsed,
-                    servers,
-                    JsonSerializer.Serialize(new { add = $"{parsed.GetRequiredValue(address)}", learner = isLearner })
-                )
+            var body = JsonSerializer.Serialize(
+                new { add = $"{parsed.GetRequiredValue(address)}", learner = isLearner }
             );
+            var client = parsed.Client(servers);
+            Follow(client, Change(client, body));
         });
         return verb;
     }
@@ -70,7 +66,8 @@ internal static class MemberVerbs
         var verb = new Verb(name, description, $"ordo cluster {name} 2") { member, servers };
         verb.SetAction(parsed =>
         {
-            var changed = Change(parsed, servers, $$"""{"{{name}}":{{parsed.GetRequiredValue(member)}}}""");
+            var client = parsed.Client(servers);
+            var changed = Change(client, $$"""{"{{name}}":{{parsed.GetRequiredValue(member)}}}""");
             if (name == "remove")
             {
                 Console.Out.WriteLine(
@@ -79,23 +76,28 @@ internal static class MemberVerbs
             }
             else
             {
-                Follow(parsed, servers, changed);
+                Follow(client, changed);
             }
         });
         return verb;
     }
 
-    private static string Change(ParseResult parsed, Option<IReadOnlyList<ApiServer>?> servers, string body) =>
-        parsed.Client(servers).Send(new ApiRequest("POST", "/v1/cluster/members") { Body = body }).Text("member");
+    private static string Change(ApiClient client, string body) =>
+        client.Send(new ApiRequest("POST", "/v1/cluster/members") { Body = body }).Text("member");
 
-    /// <summary>Tells how far a member is until it is what it is to be.</summary>
-    private static void Follow(ParseResult parsed, Option<IReadOnlyList<ApiServer>?> servers, string member)
+    /// <summary>Reports the progress of a member until it has reached its new role.</summary>
+    /// <param name="client">
+    /// The client that made the change. It keeps asking the server that accepted the change, because another server may
+    /// not have applied it yet and would report the old role.
+    /// </param>
+    /// <param name="member">The ID of the member.</param>
+    private static void Follow(ApiClient client, string member)
     {
         var began = Stopwatch.GetTimestamp();
         var (told, heard) = (began, began);
         while (true)
         {
-            var cluster = ClusterCommand.Ask(parsed.ServersOf(servers), Patience);
+            var cluster = client.Send(new ApiRequest("GET", "/v1/cluster"));
             var row = cluster.List("members").FirstOrDefault(row => row.Text("id") == member);
             var role = row.ValueKind == JsonValueKind.Undefined ? "gone" : row.Text("role");
             switch (role)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 
 namespace Ordo.EndToEnd.Tests.Clusters;
 
@@ -77,6 +78,21 @@ internal sealed class ServedCluster : IAsyncDisposable
                 throw;
             }
         });
+
+    /// <summary>
+    /// Whether a log line is a warning, other than the one about a peer that is slow to start on a busy machine.
+    /// </summary>
+    public static bool IsWarning(string line) =>
+        line.Contains(" warn: ", StringComparison.Ordinal)
+        && !line.Contains(" is out of reach for ", StringComparison.Ordinal);
+
+    /// <summary>Sets a section of <c>ordo.json</c>. A member reads the file when it starts.</summary>
+    public void Configure(string section, JsonObject settings)
+    {
+        var file = JsonNode.Parse(File.ReadAllText(ConfigPath))!;
+        file[section] = settings;
+        File.WriteAllText(ConfigPath, file.ToJsonString());
+    }
 
     /// <summary>The member of a number.</summary>
     public MemberApi Member(int id) => Members[id - 1];

@@ -125,8 +125,17 @@ internal sealed class UpCluster : IAsyncDisposable
     /// <summary>Kills a member's process, as a crash does.</summary>
     public void KillMember(int member) => Signals.KillProcess(ProcessOf(member));
 
-    /// <summary>Waits until <c>up</c> says that all members are ready.</summary>
-    public Task ReadyAsync() => Up.LineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
+    /// <summary>Waits until all members are ready.</summary>
+    public async Task ReadyAsync()
+    {
+        await Up.LineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
+
+        // If a member starts slowly, `up` reports readiness as soon as there is a quorum.
+        foreach (var member in Members)
+        {
+            await Until.TrueAsync($"member {member.Id} is ready", member.IsReadyAsync);
+        }
+    }
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => StopAndDeleteAsync(waitForPorts: true);

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests.Docs;
@@ -124,12 +125,15 @@ public sealed class ClientsPageTests(ClientPrograms programs) : IClassFixture<Cl
     [Fact]
     public async Task Without_a_majority_every_program_says_that_nothing_was_done()
     {
-        await using var cluster = await UpCluster.StartAsync(3, "--processes");
+        // The member must reject the request well before the programs' own deadline, which includes their start-up.
+        await using var cluster = await ServedCluster.StartAsync(3, prepare: cluster =>
+            cluster.Configure("requests", new JsonObject { ["deadlineMs"] = 1000 })
+        );
         var leader = await cluster.LeaderAsync();
         var left = leader % 3 + 1;
         foreach (var member in cluster.Members.Where(member => member.Id != left))
         {
-            cluster.KillMember(member.Id);
+            await cluster.KillAsync(member.Id);
         }
 
         await Until.TrueAsync("no leader", async () =>

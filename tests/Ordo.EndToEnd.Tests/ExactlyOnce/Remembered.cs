@@ -66,9 +66,27 @@ internal sealed class Requests(string sequence, long session)
         }
     }
 
-    /// <summary>Sends a request for so many ids with these headers to a member.</summary>
-    public Task<Answer> SendAsync(MemberApi member, int count, (string, string)[] headers) =>
-        member.SendAsync(HttpMethod.Post, $"v1/sequences/{sequence}/next?count={count}", headers);
+    /// <summary>
+    /// Requests IDs from a member. Like a real client, it repeats the request with the same headers while the cluster
+    /// is unavailable or the outcome is unknown.
+    /// </summary>
+    public async Task<Answer> SendAsync(MemberApi member, int count, (string, string)[] headers)
+    {
+        Answer? response = null;
+        await Until.TrueAsync(
+            () => $"a final response from member {member.Id}, not {response}",
+            async () =>
+            {
+                response = await member.SendAsync(
+                    HttpMethod.Post,
+                    $"v1/sequences/{sequence}/next?count={count}",
+                    headers
+                );
+                return !response.IsToBeRetried;
+            }
+        );
+        return response!;
+    }
 
     /// <summary>Sends every key again with another count; each must be refused by each member.</summary>
     public async Task ReuseKeysAsync(IEnumerable<MemberApi> members)

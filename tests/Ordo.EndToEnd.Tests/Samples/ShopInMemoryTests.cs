@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Ordo.Client;
 using Ordo.Testing;
@@ -86,6 +87,7 @@ public sealed class ShopInMemoryTests : IDisposable
         new WebApplicationFactory<Program>().WithWebHostBuilder(web =>
         {
             web.UseContentRoot(Directory.CreateDirectory(_folder["shop"]).FullName);
+            web.ConfigureLogging(logging => logging.ClearProviders()); // The console belongs to the test runner.
             Array.ForEach(settings, setting => web.UseSetting(setting.Split('=')[0], setting.Split('=')[1]));
             web.ConfigureTestServices(services => services.UseOrdoInMemory().AddSingleton<TimeProvider>(_clock));
         });

@@ -76,7 +76,14 @@ public sealed class TlsTests : IDisposable
                 cancellationToken: Token
             )
         );
-        Assert.Equal(StatusCode.Unavailable, failure.StatusCode);
+        // The status code depends on whether the client sees the closed connection while it writes or while it reads.
+        // In both cases the cause is a transport error, and the call has not used a number.
+        Assert.NotNull(failure.Status.DebugException); // A status that the server sent has none.
+        var next = await new Sequences.SequencesClient(channel).NextAsync(
+            new NextRequest { Name = "a" },
+            cancellationToken: Token
+        );
+        Assert.Equal(4, next.First);
     }
 
     [Fact]

@@ -26,6 +26,9 @@ internal sealed class FakeLoad : ILoad
     /// </summary>
     public int Quick { get; set; } = 1_000;
 
+    /// <summary>No request is answered until this task completes.</summary>
+    public Task Stall { get; init; } = Task.CompletedTask;
+
     public int UnderWay { get; private set; }
 
     public IReadOnlyList<int> Asked
@@ -67,6 +70,7 @@ internal sealed class FakeLoad : ILoad
             isQuick = _asked.Count < Quick;
         }
 
+        await Stall;
         if (isQuick)
         {
             await Task.Yield();

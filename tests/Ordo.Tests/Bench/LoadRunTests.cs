@@ -51,6 +51,32 @@ public sealed class LoadRunTests
     }
 
     [Fact]
+    public async Task A_stall_that_outlasts_the_measurement_extends_it()
+    {
+        var stall = new TaskCompletionSource();
+        var load = new FakeLoad { Stall = stall.Task };
+        var timers = new HandClock();
+        var running = LoadRun.RunAsync(
+            load,
+            Plan(1, LoadPlan.All),
+            1,
+            new Recorder(1_000_000, 1),
+            timers,
+            TestContext.Current.CancellationToken
+        );
+        (await timers.NextAsync()).End(); // The warm-up.
+        (await timers.NextAsync()).End(); // The planned measurement, without a single answer.
+        var extension = await timers.NextAsync();
+
+        var answered = load.AnsweredAsync(Some);
+        stall.SetResult();
+        await answered;
+        extension.End();
+
+        Assert.Null((await running).Fault);
+    }
+
+    [Fact]
     public async Task A_stop_ends_the_run()
     {
         using var stop = new CancellationTokenSource();

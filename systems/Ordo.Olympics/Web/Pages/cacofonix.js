@@ -6,6 +6,8 @@ const tries = 20;
 
 let secret = null;
 let picture = null;
+let onFirstUpdate;
+const firstUpdate = new Promise(resolve => { onFirstUpdate = resolve; });
 
 const tell = (text, isBad = false) => {
   byId('result').className = isBad ? 'wide bad' : 'wide good';
@@ -71,7 +73,8 @@ byId('sign-in').addEventListener('submit', async submitted => {
   tell('…');
   const typed = byId('secret').value;
   const answer = await ask(`signIn/${encodeURIComponent(typed)}`);
-  if (answer?.response === 'success' && picture !== null) {
+  if (answer?.response === 'success') {
+    await firstUpdate; // The forms are built from the current teams and events.
     secret = typed;
     tell('Signed in.');
     open();
@@ -82,5 +85,6 @@ byId('sign-in').addEventListener('submit', async submitted => {
 
 watch(next => {
   picture = next;
+  onFirstUpdate();
   refresh();
 });

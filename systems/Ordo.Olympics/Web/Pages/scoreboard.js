@@ -140,7 +140,8 @@ byId('ask').addEventListener('click', () => {
   clearInterval(asking);
   let next = 0;
   asking = isAsking ? 0 : setInterval(() => {
-    const living = picture.servers.filter(server => server.tier === 'FrontEnd' && !server.isSilent);
+    const servers = picture?.servers ?? []; // The button can be pressed before the first update has arrived.
+    const living = servers.filter(server => server.tier === 'FrontEnd' && !server.isSilent);
     if (living.length > 0) {
       fetch(`http://${living[next++ % living.length].address}/getScore/Luge`, { signal: AbortSignal.timeout(1000) }).catch(() => {});
     }
