@@ -31,6 +31,21 @@ public sealed class TestScriptTests : IDisposable
     }
 
     [Fact]
+    public async Task Failures_are_repeated_at_the_end_of_the_output()
+    {
+        const string Run = "failed First (1ms)\n  Values differ\npassed Second (1ms)\n  failed: 1\n  succeeded: 1";
+        _sandbox.WriteProgram("bin/dotnet", $"[[ $1 == test ]] || exit 0\necho '{Run}'\nexit 2");
+
+        var outcome = await _sandbox.Run();
+
+        Assert.EndsWith(
+            "Failed tests:\nfailed First (1ms)\n  Values differ\n1 passed, 1 failed, 0 skipped\n",
+            outcome.Output,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public async Task A_build_error_fails_the_run_although_the_previous_build_would_pass()
     {
         _sandbox.WriteProgram("bin/dotnet", "[[ $1 == build ]] && exit 1\necho '  succeeded: 5'");

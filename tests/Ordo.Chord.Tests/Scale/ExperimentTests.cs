@@ -6,14 +6,14 @@ using Experiment = Ordo.Chord.Simulator.Experiments.IExperiment;
 namespace Ordo.Chord.Tests.Scale;
 
 /// <summary>
-/// The experiments of the page on scale with rings of 500 nodes: every bar holds there as well, and what they write can
-/// be read.
+/// Runs the scale experiments on small rings. They must meet the same targets as on large rings, and their tables and
+/// charts must be well formed.
 /// </summary>
 public sealed class ExperimentTests
 {
-    private const int Nodes = 500;
     private const ulong Seed = 1;
 
+    private static readonly int Nodes = TestRun.Rounds(defaultTier: 200, higherTiers: 500);
     private static readonly Ordo.Chord.Simulator.Experiments.Scale Small = new(Nodes, Seed, TextWriter.Null);
 
     [Fact]

@@ -2,15 +2,15 @@ using Ordo.Machine;
 
 namespace Ordo.Classics.Tests.Raft;
 
-/// <summary>Elections by the thousand (specs/s09 §9), in no time.</summary>
+/// <summary>Forces many elections in a row, on simulated time.</summary>
 public sealed class ElectionTests
 {
-    private const int Elections = 1000;
+    private static readonly int Elections = TestRun.Rounds(defaultTier: 200, higherTiers: 1000);
 
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
-    public void A_thousand_forced_elections_have_one_leader_a_term_and_lose_no_value(int count)
+    public void Forced_elections_have_one_leader_a_term_and_lose_no_value(int count)
     {
         var seed = (ulong)TestSeed.Get();
         var servers = new SimulatedServers(count, seed);

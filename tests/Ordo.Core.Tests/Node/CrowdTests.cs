@@ -39,7 +39,7 @@ public sealed class CrowdTests
 
         ComeRoundFor(100);
         Assert.True(_ids.Count > 2 * Callers, $"{_ids.Count} ids in the first 100 ms.");
-        for (var turn = 0; turn < 7; turn++)
+        for (var turn = 0; turn < TestRun.Rounds(defaultTier: 3, higherTiers: 7); turn++)
         {
             Happen(happening, _trio.Leader);
             ComeRoundFor(1501); // An odd number: each time it happens at another moment of a round.

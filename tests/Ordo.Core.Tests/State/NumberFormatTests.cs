@@ -91,7 +91,7 @@ public sealed class NumberFormatTests
         string[] pieces = ["{yyyy}", "{yy}", "{MM}", "{dd}", "{end:yy}", "{end:yyyy}", "-", "2", "20", "A", "/"];
         PeriodRule[] rules = [Yearly, FromJuly, Monthly, Daily];
         var tried = 0;
-        while (tried < 300)
+        while (tried < TestRun.Rounds(defaultTier: 60, higherTiers: 300))
         {
             var rule = rules[random.Below(rules.Length)];
             var formats = Enumerable.Range(0, 2).Select(_ => Draw()).ToArray();

@@ -6,10 +6,11 @@ namespace Ordo.Simulation.Tests.Runner;
 /// <summary>Seed and commit are all that a run depends on.</summary>
 public sealed class DeterminismTests
 {
+    public static TheoryData<ulong> Seeds =>
+        new(TestSeed.Range(TestRun.Rounds(defaultTier: 1, higherTiers: 3), variableCount: 0));
+
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
+    [MemberData(nameof(Seeds))]
     public void The_same_seed_gives_the_same_trace(ulong seed)
     {
         using var first = new HashingWriter();

@@ -27,6 +27,7 @@ public sealed class ClusterOptionsTests : IDisposable
     }
 
     [Fact]
+    [Tier(TestTier.Integration)] // It waits for the default timeout of 10 seconds.
     public async Task A_cluster_that_is_not_there_is_one_line()
     {
         var server = $"127.0.0.1:{FreePorts.Tcp()}";

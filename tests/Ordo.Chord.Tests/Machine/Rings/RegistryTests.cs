@@ -20,7 +20,7 @@ public sealed class RegistryTests
     [InlineData(1500, false)]
     public void A_slow_newcomer_hides_no_key(int lagMs, bool hearsOthers)
     {
-        for (var seed = 1UL; seed <= 8; seed++)
+        foreach (var seed in TestSeed.Range(TestRun.Rounds(defaultTier: 2, higherTiers: 8), variableCount: 0))
         {
             var ring = new SmallWorld(new ChordOptions(new RingSpace(16, KeyHash.Sha1)) { TableIsGiven = true }, seed);
             var registry = new SimRegistry(ring.World);
