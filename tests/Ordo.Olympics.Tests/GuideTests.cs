@@ -11,10 +11,17 @@ public sealed class GuideTests(OneCommand games) : IClassFixture<OneCommand>
         Assert.Equal("./ordo olympics up", lines[0]);
         foreach (var line in lines.Skip(1))
         {
-            await using var typed = RunningProgram.Shell(games.Folder, games.AtItsPorts(line));
-            var code = await typed.ExitAsync();
+            // The dispatcher gives each front-end 0.3 s to respond, which a new process on a busy machine can miss.
+            Finished typed = null!;
+            await Until.TrueAsync("the dispatcher finds a front-end", async () =>
+            {
+                await using var shell = RunningProgram.Shell(games.Folder, games.AtItsPorts(line));
+                typed = await shell.FinishedAsync();
+                return !typed.Output.Any(printed => printed.Contains("No server is there", StringComparison.Ordinal));
+            });
             Assert.True(
-                code == 0 && !typed.Output.Any(printed => printed.Contains("failure", StringComparison.Ordinal)),
+                typed.ExitCode == 0
+                    && !typed.Output.Any(printed => printed.Contains("failure", StringComparison.Ordinal)),
                 $"{line}: {string.Join('\n', [.. typed.Output, .. typed.Errors])}"
             );
             Assert.NotEmpty(typed.Output);

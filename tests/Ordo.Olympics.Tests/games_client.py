@@ -52,7 +52,9 @@ def requests_are_entered_once():
 
 def increments_are_exact():
     many(1000, lambda number: ok(ask(front_ends[number % len(front_ends)], "incrementMedalTally", "Gaul", "gold", secret)))
-    assert ask(database, "query_medal_tally_by_team", "Gaul")["medals"] == {"Bronze": 0, "Silver": 0, "Gold": 1000}
+    tally = lambda: ask(database, "query_medal_tally_by_team", "Gaul")["medals"]
+    until(lambda: tally()["Gold"] >= 1000)  # The database's replica can lag behind the front-ends.
+    assert tally() == {"Bronze": 0, "Silver": 0, "Gold": 1000}
 
 
 def scores_are_those_that_were_set():

@@ -42,6 +42,9 @@ internal static class PrimeClient
     /// <summary>An answer that is none of the published ones is whole when nothing follows for so long.</summary>
     private static readonly TimeSpan Silence = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>How long to wait for the rest after the beginning of a published answer has arrived.</summary>
+    private static readonly TimeSpan SilenceWithinAnswer = TimeSpan.FromSeconds(5);
+
     /// <summary>Asks about all numbers.</summary>
     /// <returns>False when the server was not there, or left; that, too, is printed.</returns>
     public static async Task<bool> RunAsync(HostAndPort server, IReadOnlyList<long> numbers, TextWriter output)
@@ -104,13 +107,25 @@ internal static class PrimeClient
 
             length += more;
             text = Encoding.UTF8.GetString(incoming, 0, length).Trim(); // The new line of the answer before may stand first.
-        } while (
-            length < MaxAnswerBytes
-            && (
-                text.Length == 0
-                || (!text.EndsWith(" prime", StringComparison.Ordinal) && socket.Poll(Silence, SelectMode.SelectRead))
-            )
-        );
+        } while (length < MaxAnswerBytes && MoreFollows(socket, number, text));
         return PlainLine.Of(text);
+    }
+
+    /// <summary>Decides whether the text received so far is only part of the answer. It may wait for more.</summary>
+    private static bool MoreFollows(Socket socket, long number, string text)
+    {
+        if (text.Length == 0)
+        {
+            return true;
+        }
+
+        if (text.EndsWith(" prime", StringComparison.Ordinal))
+        {
+            return false;
+        }
+
+        string[] published = ["is prime", "is not prime", $"{number} is prime", $"{number} is not prime"];
+        var isTruncated = published.Any(answer => answer.StartsWith(text, StringComparison.Ordinal));
+        return socket.Poll(isTruncated ? SilenceWithinAnswer : Silence, SelectMode.SelectRead);
     }
 }

@@ -21,11 +21,12 @@ public sealed class RaftTests
             StringComparison.Ordinal
         );
 
-        var voter = servers.Running.First(id =>
+        bool HasVoted(int id) =>
             servers
                 .LinesOf(id)
-                .Contains($"Voted for node {leader}\nI am a follower. Term: {term}", StringComparison.Ordinal)
-        );
+                .Contains($"Voted for node {leader}\nI am a follower. Term: {term}", StringComparison.Ordinal);
+        await Until.TrueAsync("a server has printed its vote", () => servers.Running.Any(HasVoted));
+        var voter = servers.Running.First(HasVoted);
         Assert.Equal(0, await servers[voter].InterruptAsync());
         Assert.Empty(servers[voter].Errors);
     }
@@ -37,16 +38,40 @@ public sealed class RaftTests
         await servers.KillAsync(((await servers.LeaderAsync()).Id + 1) % 3); // C
         await using var client = RunningProgram.Ordo(servers.Folder, "classic", "raft", "client");
         await client.NextAsync(line => line == "The client starts");
-        var (a, b) = await ConnectToFollowerAsync(servers, client);
-        Assert.Equal($"{a} {servers.AddressOf(a)}", await AskAsync(client, "getleader"));
-        Assert.Equal("None", await AskAsync(client, "getval key1"));
-        await client.TypeAsync("setval key1 100");
-        await Until.TrueAsync("B has the value", async () => await AskAsync(client, "getval key1") == "100");
 
-        (a, b) = await ConnectToFollowerAsync(servers, client); // On a busy machine they may have changed their roles.
-        await servers.KillAsync(b);
-        await ConnectAsync(servers, client, a);
-        Assert.Equal("100", await AskAsync(client, "getval key1"));
+        // With two servers and the published timeout of 150 to 300 ms, one late heartbeat causes an election. Each step
+        // that needs a stable leader is therefore repeated until no election has interrupted it.
+        var (a, b) = (0, 0);
+        await Until.TrueAsync("the follower names the leader", async () =>
+        {
+            (a, b) = await ConnectToFollowerAsync(servers, client);
+            return await AskAsync(client, "getleader") == $"{a} {servers.AddressOf(a)}";
+        });
+        Assert.Equal("None", await AskAsync(client, "getval key1"));
+        await Until.TrueAsync("B has the value", async () =>
+        {
+            await client.TypeAsync("setval key1 100"); // This prints nothing if it succeeds, and "False" otherwise.
+            var line = await AskAsync(client, "getval key1");
+            var value = line == "False" ? await ReadAsync(client) : line;
+            return value == "100";
+        });
+
+        await Until.TrueAsync("A is the leader, has the value, and is alone", async () =>
+        {
+            (a, b) = await ConnectToFollowerAsync(servers, client);
+            await servers.KillAsync(b);
+            await ConnectAsync(servers, client, a);
+            if (
+                await AskAsync(client, "getleader") == $"{a} {servers.AddressOf(a)}"
+                && await AskAsync(client, "getval key1") == "100"
+            )
+            {
+                return true;
+            }
+
+            servers.Start(b);
+            return false;
+        });
         Assert.Equal("False", await AskAsync(client, "setval key1 200"));
         Assert.Equal("100", await AskAsync(client, "getval key1"));
         Assert.Equal("False", await AskAsync(client, "setval key2 300"));
@@ -84,6 +109,7 @@ public sealed class RaftTests
             """{"error": "UNAVAILABLE", "text": "The server is currently suspended. Try again later."}""",
             await servers.CallAsync(first, "RaftService/GetLeader")
         );
+        await servers[first].LineAsync(line => line == "Sleeping for 10 seconds");
         Assert.Equal(["Command from client: suspend 10", "Sleeping for 10 seconds"], servers[first].Output.TakeLast(2));
 
         await Until.TrueAsync("another one leads", () =>
@@ -103,6 +129,7 @@ public sealed class RaftTests
             """{"success": false}""",
             await servers.CallAsync(0, "RaftService/SetVal", new { key = "a", value = "b" })
         );
+        await servers[0].LineAsync(line => line == "None");
         Assert.Contains("Command from client: getleader\nNone", servers.LinesOf(0), StringComparison.Ordinal);
         string[] aRound =
         [
@@ -156,6 +183,7 @@ public sealed class RaftTests
         await Until.TrueAsync("it goes on", async () =>
             await servers.CallAsync(0, "ClientService/Suspend", new { value = 0 }) == "{}"
         );
+        await servers[0].LineAsync(line => line == "Sleeping for 0 seconds");
         Assert.Equal(
             ["Sleeping for 0.25 seconds", "Command from client: suspend 0", "Sleeping for 0 seconds"],
             servers[0].Output.TakeLast(3)
@@ -174,10 +202,13 @@ public sealed class RaftTests
             await servers.CallAsync(0, "RaftService/GetLeader")
         );
 
-        var term = servers.StateOf(0).Term + 100;
-        Assert.Equal(
-            $$"""{"term": {{term}}, "result": true}""",
-            await servers.CallAsync(
+        // If the server's election timeout expires between the two calls, it rejects the second. Try a later term then.
+        var term = 0;
+        await Until.TrueAsync("the server votes for server 2 and follows it", async () =>
+        {
+            term = Math.Max(term, servers.StateOf(0).Term) + 100;
+            var accepted = $$"""{"term": {{term}}, "result": true}""";
+            var vote = await servers.CallAsync(
                 0,
                 "RaftService/RequestVote",
                 new
@@ -187,25 +218,21 @@ public sealed class RaftTests
                     last_index = 9,
                     last_term = term,
                 }
-            )
-        );
-        Assert.Equal(
-            $$"""{"term": {{term}}, "result": true}""",
-            await servers.CallAsync(
-                0,
-                "RaftService/AppendEntries",
-                new
-                {
-                    term,
-                    id = 2,
-                    prev_index = -1,
-                }
-            )
-        );
-        Assert.Contains(
-            $"Voted for node 2\nI am a follower. Term: {term}",
-            servers.LinesOf(0),
-            StringComparison.Ordinal
+            );
+            Assert.Equal(accepted, vote);
+            return await servers.CallAsync(
+                    0,
+                    "RaftService/AppendEntries",
+                    new
+                    {
+                        term,
+                        id = 2,
+                        prev_index = -1,
+                    }
+                ) == accepted;
+        });
+        await Until.TrueAsync("the server has printed its vote", () =>
+            servers.LinesOf(0).Contains($"Voted for node 2\nI am a follower. Term: {term}", StringComparison.Ordinal)
         );
     }
 
@@ -318,6 +345,9 @@ public sealed class RaftTests
     private static async Task<string> AskAsync(RunningProgram client, string line)
     {
         await client.TypeAsync(line);
-        return (await client.NextAsync(_ => true)).TrimStart('>', ' ');
+        return await ReadAsync(client);
     }
+
+    private static async Task<string> ReadAsync(RunningProgram client) =>
+        (await client.NextAsync(_ => true)).TrimStart('>', ' ');
 }

@@ -19,6 +19,7 @@ public sealed class SequencerTests : IDisposable
         foreach (var server in Enumerable.Range(_port + 1, 3))
         {
             var start = $"{server} Server is sending the id b'";
+            await sequencer.LineAsync(line => line == $"{start}1000'");
             Assert.Equal(
                 Enumerable.Range(1, 1000).Select(id => $"{start}{id}'"),
                 sequencer.Output.Where(line => line.StartsWith(start, StringComparison.Ordinal))

@@ -81,7 +81,7 @@ public sealed class ServicesTests
         using var patient = HostOf(
             services =>
             {
-                services.AddOrdoClient(options => options.Timeout = TimeSpan.FromMinutes(1));
+                services.AddOrdoClient(options => options.Timeout = options.ConnectTimeout = TimeSpan.FromMinutes(1));
                 services.AddHealthChecks().AddOrdo();
             },
             ("Ordo:Endpoints:0", world.Members[0].Address)

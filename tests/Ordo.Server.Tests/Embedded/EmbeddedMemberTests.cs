@@ -379,8 +379,8 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     {
         var list = new Dictionary<string, string?>
         {
-            ["Ordo:election:timeoutMinMs"] = "100",
-            ["Ordo:election:timeoutMaxMs"] = "200",
+            ["Ordo:election:timeoutMinMs"] = "1000",
+            ["Ordo:election:timeoutMaxMs"] = "1500",
             ["Ordo:election:heartbeatMs"] = "10",
         };
         for (var place = 0; place < members; place++)

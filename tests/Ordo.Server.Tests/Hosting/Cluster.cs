@@ -46,9 +46,11 @@ internal sealed class Cluster : IAsyncDisposable
                 Member = id,
                 Members = [.. Members],
                 DataDirectory = Members[id - 1].Data,
-                ElectionTimeoutMin = IsAlone ? OneMember.ElectionTimeoutMin : TimeSpan.FromMilliseconds(100),
-                ElectionTimeoutMax = IsAlone ? OneMember.ElectionTimeoutMax : TimeSpan.FromMilliseconds(200),
+                // With shorter timeouts, a busy machine causes elections, and a slow flush counts as a failed disk.
+                ElectionTimeoutMin = IsAlone ? OneMember.ElectionTimeoutMin : TimeSpan.FromMilliseconds(1000),
+                ElectionTimeoutMax = IsAlone ? OneMember.ElectionTimeoutMax : TimeSpan.FromMilliseconds(1500),
                 Heartbeat = TimeSpan.FromMilliseconds(10),
+                Deadline = TimeSpan.FromMinutes(1),
             }
         );
 

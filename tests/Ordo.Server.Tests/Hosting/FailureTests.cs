@@ -24,7 +24,7 @@ public sealed class FailureTests
         var ready = await api.GetAsync("/health/ready");
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "not-ready"), (ready.Status, ready.Code));
         Assert.Equal(
-            "No majority of the members answered this one within 200 ms, so it cannot serve. /v1/cluster shows which members it hears of.",
+            "No majority of the members answered this one within 1500 ms, so it cannot serve. /v1/cluster shows which members it hears of.",
             (string?)ready.Json["detail"]
         );
         Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/health/live")).Status);

@@ -22,7 +22,14 @@ public sealed class TraceTests : IAsyncLifetime
             ShouldListenTo = source => source.Name is "Ordo" or "Microsoft.AspNetCore" or OrdoClientTelemetry.Name,
             Sample = (ref options) =>
                 options.Parent.TraceId == _id ? ActivitySamplingResult.AllDataAndRecorded : ActivitySamplingResult.None, // Other tests run beside.
-            ActivityStopped = _spans.Enqueue,
+            ActivityStopped = span =>
+            {
+                // A listener also receives the spans that the listeners of other tests have sampled.
+                if (span.TraceId == _id)
+                {
+                    _spans.Enqueue(span);
+                }
+            },
         };
         ActivitySource.AddActivityListener(_listener);
     }

@@ -73,7 +73,7 @@ public sealed class ProgramTests : IDisposable
                     "a | 1 | 1024",
                     "Sending the file now... ",
                 ],
-                output.Where(line => !line.StartsWith("Timeout happend", StringComparison.Ordinal)).Take(4)
+                output.Where(line => !line.StartsWith("Timeout happend", StringComparison.Ordinal)).Distinct().Take(4)
             );
             Assert.Equal("File transmitted successfuly", output[^1]);
             Assert.Equal(File.ReadAllBytes(_here[$"{size}"]), File.ReadAllBytes(_there[$"f{size}"]));
