@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
@@ -48,6 +49,9 @@ public sealed class OneMember : IAsyncLifetime
         await _server.StartAsync();
         await _server.Running;
         Api = new Api(((TestServer)_server.Services.GetRequiredService<IServer>()).CreateClient());
+        await Until.TrueAsync("the member has elected itself and is ready", async () =>
+            (await Api.GetAsync("/health/ready")).Status == HttpStatusCode.OK
+        );
     }
 
     public async ValueTask DisposeAsync()
