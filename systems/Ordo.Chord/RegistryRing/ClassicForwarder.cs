@@ -234,10 +234,21 @@ internal sealed class ClassicForwarder(ChordOptions options, Action<Envelope> po
             : table?.Find(found.Id) ?? asked;
     }
 
-    /// <summary>The node whose number a classic answer tells; the one that was asked when it tells none.</summary>
-    private static NodeRef OwnerOf(string message, NodeRef asked, GivenTable? table) =>
-        int.TryParse(message, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-        && table?.Find(number) is { } owner
-            ? owner
-            : asked;
+    /// <summary>
+    /// Returns the owner that a response names by ID only, or the node that was called if it names no valid ID.
+    /// </summary>
+    /// <remarks>
+    /// The called node may have forwarded the request to a node that joined after this node last read the registry's
+    /// table. The result then has the owner's ID and the address of the called node, through which it was reached.
+    /// </remarks>
+    private NodeRef OwnerOf(string message, NodeRef asked, GivenTable? table)
+    {
+        var isNumber = int.TryParse(message, NumberStyles.None, CultureInfo.InvariantCulture, out var number);
+        if (!isNumber || number >= 1L << options.Space.Bits)
+        {
+            return asked;
+        }
+
+        return table?.Find(number) ?? new NodeRef(options.Space.FromNumber(number), asked.Address);
+    }
 }

@@ -1,0 +1,44 @@
+using Ordo.Chord.Classic;
+using Ordo.Chord.Machine;
+using Ordo.Chord.Machine.Messages;
+using Ordo.Chord.RegistryRing;
+using Ordo.Chord.Tests.Client;
+
+namespace Ordo.Chord.Tests.Node;
+
+/// <summary>Checks how the response of a node that speaks only the classic protocol is translated.</summary>
+public sealed class ClassicForwarderTests
+{
+    private static readonly RingSpace Space = new(5, KeyHash.Adler32);
+
+    [Theory]
+    [InlineData("31", 31)]
+    [InlineData("32", 26)] // This ID is outside the ring.
+    [InlineData("saved", 26)]
+    public async Task A_save_reports_the_owner_although_it_is_not_in_the_local_table(string response, int owner)
+    {
+        await using var peer = new OddPeer { Save = _ => new save_output { State = true, Message = response } };
+        await peer.StartAsync();
+        var origin = new NodeRef(Space.FromNumber(2), "127.0.0.1:1");
+        var called = new NodeRef(Space.FromNumber(26), $"{peer.Address}");
+        var reply = new TaskCompletionSource<Envelope>();
+        using var forwarder = new ClassicForwarder(new ChordOptions(Space), reply.SetResult);
+        var save = new Operation(
+            origin,
+            Number: 1,
+            OperationKind.Save,
+            "key",
+            Space.FromNumber(30),
+            "text",
+            Stamp: 1,
+            [origin],
+            IsAtOwner: false,
+            IsRepeat: false
+        );
+
+        forwarder.Forward(new Envelope(origin, called, save));
+
+        var outcome = Assert.IsType<Outcome>((await reply.Task).Message);
+        Assert.Equal(owner, Space.ToClassic(outcome.Owner!.Id));
+    }
+}
