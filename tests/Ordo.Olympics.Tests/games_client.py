@@ -3,6 +3,7 @@
 Arguments: the dispatcher's address, and the secret of Cacofonix.
 """
 import http.server
+import itertools
 import json
 import sys
 import threading
@@ -65,12 +66,17 @@ def scores_are_those_that_were_set():
 
 
 def clients_are_spread():
-    taken = [ok(ask(dispatcher, "getServer"))["server"] for _ in range(20)]
-    counts = [taken.count(server) for server in front_ends]
-    assert max(counts) - min(counts) <= 1, counts
-    for server in taken:
-        ok(ask(dispatcher, "releaseServer", f"http://{server}"))
-    assert ask(dispatcher, "releaseServer", taken[0])["message"] == f"No load on {taken[0]}"
+    # The dispatcher skips a front-end that misses its short ping, so a round on a busy machine can be uneven.
+    def round_is_even():
+        answers = [ask(dispatcher, "getServer") for _ in range(20)]
+        taken = [answer["server"] for answer in answers if answer["response"] == "success"]
+        for server in taken:
+            ok(ask(dispatcher, "releaseServer", f"http://{server}"))
+        counts = [taken.count(server) for server in front_ends]
+        return len(taken) == len(answers) and max(counts) - min(counts) <= 1
+
+    until(round_is_even)
+    assert ask(dispatcher, "releaseServer", front_ends[0])["message"] == f"No load on {front_ends[0]}"
 
 
 def clocks_agree():
@@ -97,8 +103,9 @@ def changes_are_pushed():
     ok(ask(front_ends[0], "registerClient", f"127.0.0.1:{listener.server_port}", "Stone Curling"))
     for rome in range(20, 25):
         ok(ask(front_ends[-1], "setScore", "Stone Curling", rome, 1, secret))
-    until(lambda: len(heard) >= 5)
-    assert heard == [["pushUpdate", "Stone Curling", str(rome), "1"] for rome in range(20, 25)], heard
+    updates = lambda: [update for update, _ in itertools.groupby(heard)]  # A push that times out is repeated.
+    until(lambda: len(updates()) >= 5)
+    assert updates() == [["pushUpdate", "Stone Curling", str(rome), "1"] for rome in range(20, 25)], heard
     listener.shutdown()
 
 

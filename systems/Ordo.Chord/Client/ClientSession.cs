@@ -9,13 +9,13 @@ namespace Ordo.Chord.Client;
 /// <remarks>It outlives wrong lines, addresses without anybody and answers that make no sense.</remarks>
 internal sealed class ClientSession(TextReader input, TextWriter output) : IDisposable
 {
-    /// <summary>How long somebody gets to say what it is.</summary>
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
+    /// <summary>How long a peer has to report its type. It must be shorter than the answer timeout.</summary>
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(6);
 
     /// <summary>
-    /// How long an answer may take: a node tries a lookup for five seconds, and its answer takes a moment more.
+    /// How long an answer may take: a node tries a lookup for five seconds, and the rest is for a busy machine.
     /// </summary>
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(15);
 
     private const string Prompt = "> ";
 

@@ -25,7 +25,7 @@ internal sealed class RingWalk(HostAndPort first) : IRingView, IDisposable
     private const int MaxTextShown = 400;
 
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>More keys than that nobody holds in memory: whoever tells more makes it up.</summary>
     private const long MaxCount = 1L << 40;

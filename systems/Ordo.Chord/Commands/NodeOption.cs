@@ -14,8 +14,8 @@ internal static class NodeOption
     private const string Variable = "ORDO_CHORD_NODE";
     private const string Default = "127.0.0.1:7510";
 
-    /// <summary>A lookup is tried for five seconds; the answer takes a moment more.</summary>
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(6);
+    /// <summary>A node tries a lookup for five seconds. The rest is for start-up on a busy machine.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
     public static Option<HostAndPort?> Create() =>
         VerbOptions.AddressOption("--node", $"Any node of the ring. [{Variable}, default: {Default}]");

@@ -14,7 +14,7 @@ namespace Ordo.Chord.RegistryRing;
 /// <param name="warn">Gets a line when keys stay where they should not.</param>
 internal sealed class RangeHandover(NodeHost host, PeerKinds kinds, Action<string> warn)
 {
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>How long the others need to see a new table: they ask for it once a second.</summary>
     private static readonly TimeSpan UntilSeen = TimeSpan.FromSeconds(1.5);

@@ -16,6 +16,11 @@ internal sealed class RegistryLink(HostAndPort registry, HostAndPort self, PeerK
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>
+    /// Registration is the first call of a new process, so it includes start-up work, and the node exits if it fails.
+    /// </summary>
+    private static readonly TimeSpan RegistrationTimeout = TimeSpan.FromSeconds(15);
+
     /// <summary>How often the table is asked for (specs/s08 §6).</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
@@ -32,7 +37,8 @@ internal sealed class RegistryLink(HostAndPort registry, HostAndPort self, PeerK
     /// </exception>
     public async Task<int> RegisterAsync(CancellationToken cancellation)
     {
-        var answer = await _registry.RegisterAsync(self, cancellation);
+        using var registration = new ClassicPeer(registry, RegistrationTimeout);
+        var answer = await registration.RegisterAsync(self, cancellation);
         if (answer.Id == ClassicTexts.NoId)
         {
             throw new RpcException(new Status(StatusCode.FailedPrecondition, answer.M));

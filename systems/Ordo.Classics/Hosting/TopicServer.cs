@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Text;
 using Ordo.Client;
 
@@ -10,8 +11,14 @@ namespace Ordo.Classics.Hosting;
 /// <param name="deliver">Takes a message, and gives the answer for whoever asked for it.</param>
 internal sealed class TopicServer<T>(ITopic topic, Func<TopicMessage, T> deliver, Action<string> print)
 {
-    /// <summary>How long a request waits for its turn once it is ordered: this server may be far behind.</summary>
-    private static readonly TimeSpan DeliveryLimit = TimeSpan.FromSeconds(1);
+    /// <summary>
+    /// How long after its arrival a committed request may wait to be applied here. A client of the file system expects
+    /// an answer within five seconds, even from a server that is far behind.
+    /// </summary>
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(4.5);
+
+    /// <summary>The time that a request still gets to be applied if the commit used up the answer timeout.</summary>
+    private static readonly TimeSpan MinApplyTimeout = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan TryAgainAfter = TimeSpan.FromMilliseconds(100);
 
@@ -46,8 +53,10 @@ internal sealed class TopicServer<T>(ITopic topic, Func<TopicMessage, T> deliver
         _asked[id] = delivered;
         try
         {
+            var started = Stopwatch.GetTimestamp();
             await topic.PublishAsync(Encoding.UTF8.GetBytes(request), id);
-            return await delivered.Task.WaitAsync(DeliveryLimit);
+            var remaining = AnswerTimeout - Stopwatch.GetElapsedTime(started);
+            return await delivered.Task.WaitAsync(remaining > MinApplyTimeout ? remaining : MinApplyTimeout);
         }
         catch (TimeoutException)
         {

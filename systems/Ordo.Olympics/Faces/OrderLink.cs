@@ -10,8 +10,11 @@ namespace Ordo.Olympics.Faces;
 /// </summary>
 internal sealed class OrderLink : IDisposable
 {
-    private const int MostBytes = 16 << 20; // Far above what gathers in the second after which a silent front-end is out.
-    private static readonly TimeSpan SilentFor = TimeSpan.FromSeconds(1);
+    private const int MostBytes = 16 << 20; // Far more than accumulates before a silent front-end is evicted.
+    private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long a front-end may take to accept the connection or to answer a ping.</summary>
+    private static readonly TimeSpan SilentFor = TimeSpan.FromSeconds(4);
 
     private readonly Channel<byte[]> _frames = Channel.CreateUnbounded<byte[]>(
         new UnboundedChannelOptions { SingleReader = true }
@@ -77,7 +80,7 @@ internal sealed class OrderLink : IDisposable
         {
             using var socket = new ClientWebSocket();
             socket.Options.Proxy = null;
-            socket.Options.KeepAliveInterval = SilentFor;
+            socket.Options.KeepAliveInterval = PingInterval;
             socket.Options.KeepAliveTimeout = SilentFor;
             await socket.ConnectAsync(other, stop).WaitAsync(SilentFor, stop);
             var ended = socket.ReceiveAsync(new byte[1].AsMemory(), stop).AsTask(); // Nothing comes; but only who reads sees the end.

@@ -1,5 +1,6 @@
 using Ordo.Chord.Machine;
 using Ordo.Chord.Tests.Hosting;
+using Ordo.Chord.Tests.Node;
 
 namespace Ordo.Chord.Tests.EndToEnd;
 
@@ -75,7 +76,11 @@ public sealed class BadInputTests : IDisposable
         );
         var other = await RunAsync(["chord", "node", $"{FreeAddress.Take()}", "--join", node.Address, "--bits", "8"]);
         Assert.Equal(1, other.ExitCode);
-        Assert.Contains("give it the same --bits", Assert.Single(other.Errors), StringComparison.Ordinal);
+        Assert.Contains(
+            "give it the same --bits",
+            Assert.Single(DelayWarnings.RemoveFrom(other.Errors)),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

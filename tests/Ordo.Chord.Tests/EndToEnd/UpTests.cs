@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using Ordo.Chord.Tests.Node;
 using Ordo.Chord.Tests.Registry;
 
 namespace Ordo.Chord.Tests.EndToEnd;
@@ -116,9 +117,7 @@ public sealed class UpTests : IDisposable
     {
         await using var ring = await RingOfProcesses.StartGroupAsync(_directory.Path, 3);
         Assert.Equal(0, await ring.InterruptGroupAsync());
-        Assert.All(ring.Errors, line =>
-            Assert.EndsWith("trying again until somebody does", line, StringComparison.Ordinal)
-        ); // While it began, on a busy machine.
+        Assert.Empty(DelayWarnings.RemoveFrom(ring.Errors));
         Assert.Single(ring.Output);
         Assert.All(ring.ProcessIds, id => Assert.Throws<ArgumentException>(() => Process.GetProcessById(id)));
     }

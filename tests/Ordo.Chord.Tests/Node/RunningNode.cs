@@ -48,18 +48,8 @@ internal sealed class RunningNode : IAsyncDisposable
     /// <summary>The lines on standard error.</summary>
     public string[] Told => [.. _told];
 
-    /// <summary>
-    /// What it wrote on standard error, but for what a busy machine brings about: that it was late onto the ring, or
-    /// that the registry was late to answer.
-    /// </summary>
-    public string[] Complaints =>
-        [
-            .. Told.Where(line =>
-                !line.StartsWith("not on the ring yet: ", StringComparison.Ordinal)
-                && !line.Contains(" does not answer (", StringComparison.Ordinal)
-                && !line.EndsWith(" answers again", StringComparison.Ordinal)
-            ),
-        ];
+    /// <summary>The lines on standard error, except the warnings that a busy machine can cause.</summary>
+    public string[] Complaints => DelayWarnings.RemoveFrom(Told);
 
     /// <summary>Its id as a classic table has it.</summary>
     public async Task<int> IdAsync() => (await Classic.GetFingerTableAsync(TestContext.Current.CancellationToken)).Id;

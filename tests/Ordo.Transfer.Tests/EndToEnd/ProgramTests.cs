@@ -46,7 +46,7 @@ public sealed class ProgramTests : IDisposable
         Assert.Equal(["File name is: f0", " Total size is: 0"], output.Skip(2).Take(2));
         Assert.StartsWith("File download complete", output[4], StringComparison.Ordinal);
         Assert.Contains("Size of the data sent until now: 1016, file_size = 5000", output);
-        Assert.Equal("'a | b' is there already: the new file is 'a | b.1'.", output[^1]);
+        Assert.Contains("'a | b' is there already: the new file is 'a | b.1'.", output);
     }
 
     [Fact]

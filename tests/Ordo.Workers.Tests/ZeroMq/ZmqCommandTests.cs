@@ -64,7 +64,7 @@ public sealed class ZmqCommandTests
         Prerequisite.Require(Socket.OSSupportsIPv6, "IPv6");
         await room.StartBrokerAsync("--host", "::1");
         var client = room.Start("client", "--host", host);
-        await Room.AskAsync(client, "hello", "hello");
+        await Room.RepeatAsync(client, "hello", "hello");
     }
 
     [Theory]

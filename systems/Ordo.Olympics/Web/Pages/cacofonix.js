@@ -14,11 +14,14 @@ const tell = (text, isBad = false) => {
   byId('result').textContent = text;
 };
 
+// A request that is sent only once gets more time than one that can be repeated on another front-end.
+const longWait = () => ({ signal: AbortSignal.timeout(10000) });
+
 // Asks until a front-end answers; what must not be done twice is asked once.
 const change = async (words, done, mayRepeat) => {
   tell('…');
   for (let tried = 0; tried < tries; tried++) {
-    const answer = await ask([...words, secret].map(encodeURIComponent).join('/'));
+    const answer = await ask([...words, secret].map(encodeURIComponent).join('/'), mayRepeat ? {} : longWait());
     if (answer !== null) {
       tell(answer.response === 'success' ? done : answer.message, answer.response !== 'success');
       return;
@@ -72,7 +75,7 @@ byId('sign-in').addEventListener('submit', async submitted => {
   submitted.preventDefault();
   tell('…');
   const typed = byId('secret').value;
-  const answer = await ask(`signIn/${encodeURIComponent(typed)}`);
+  const answer = await ask(`signIn/${encodeURIComponent(typed)}`, longWait());
   if (answer?.response === 'success') {
     await firstUpdate; // The forms are built from the current teams and events.
     secret = typed;
