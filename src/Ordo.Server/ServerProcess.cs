@@ -28,6 +28,18 @@ internal static class ServerProcess
     /// <returns>The exit code: 0 after a stop, 1 after one line on stderr.</returns>
     public static async Task<int> RunAsync(OrdoMemberOptions options, Action<Listening> listens, CancellationToken stop)
     {
+        // The loggers are flushed by now, so the reason is the last line that the process prints.
+        var failure = await ServeAsync(options, listens, stop);
+        return failure is null ? 0 : Fail(options, failure);
+    }
+
+    /// <returns>Why the member failed, or null after a requested stop.</returns>
+    private static async Task<string?> ServeAsync(
+        OrdoMemberOptions options,
+        Action<Listening> listens,
+        CancellationToken stop
+    )
+    {
         using var loggers = ServerLogging.Create(options.LogLevel);
         var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Ask);
@@ -43,11 +55,11 @@ internal static class ServerProcess
 
             await Task.WhenAny(asked.Task, server.Ended);
             await server.StopAsync();
-            return await server.Ended is { } reason ? Fail(options, reason) : 0;
+            return await server.Ended;
         }
         catch (ServerStartException failure)
         {
-            return Fail(options, failure.Message);
+            return failure.Message;
         }
 
         void Ask(PosixSignalContext signal) => signal.Cancel = asked.TrySetResult(); // A second signal ends the process at once.

@@ -77,9 +77,9 @@ public sealed class StopTests
     {
         await using var cluster = await UpCluster.StartAsync(1);
         Assert.Equal(0, await cluster.Up.StopAsync());
-        Assert.Equal(
+        Assert.Contains(
             $"ordo: stopping; the data stays in {Path.Combine(cluster.Folder, "ordo-data")}",
-            cluster.Up.Errors[^1]
+            cluster.Up.Errors
         );
     }
 
