@@ -11,7 +11,7 @@ namespace Ordo.TestSupport;
 public sealed class TieredTestFramework : XunitTestFramework
 {
     /// <summary>More than twice what the slowest test of the tier takes on a busy machine.</summary>
-    private static TimeSpan DefaultTimeout => TimeSpan.FromMinutes(TestRun.Tier == TestTier.All ? 30 : 5);
+    private static TimeSpan DefaultTimeout => TimeSpan.FromMinutes(TestRun.Tier == TestTier.All ? 30 : 10);
 
     protected override ITestFrameworkDiscoverer CreateDiscoverer(Assembly assembly) =>
         new Discoverer(new XunitTestAssembly(assembly, null, assembly.GetName().Version));

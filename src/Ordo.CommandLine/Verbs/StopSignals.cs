@@ -53,7 +53,7 @@ public sealed class StopSignals : IDisposable
         }
     }
 
-    private void Stop(PosixSignalContext signal)
+    internal void Stop(PosixSignalContext signal)
     {
         lock (_gate)
         {

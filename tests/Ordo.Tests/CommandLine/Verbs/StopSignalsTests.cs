@@ -2,29 +2,30 @@ using System.Runtime.InteropServices;
 
 namespace Ordo.CommandLine.Tests.Verbs;
 
-/// <summary>A signal that asks the process to end becomes a token. This very process gets the signal.</summary>
+/// <summary>A signal that asks the process to stop cancels a token.</summary>
+/// <remarks>
+/// The handler is called directly, because a test process that runs under <c>nohup</c> never receives SIGHUP. The
+/// end-to-end tests send real signals to child processes.
+/// </remarks>
 public sealed class StopSignalsTests
 {
     [Fact]
-    public async Task The_first_signal_cancels_and_tells_and_later_ones_are_left_to_the_system()
+    public async Task The_first_signal_cancels_the_token_and_a_later_one_terminates_the_process()
     {
-        Assert.SkipWhen(OperatingSystem.IsWindows(), "needs signals");
-        var told = 0;
-        var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var later = new SemaphoreSlim(0);
-        using var signals = new StopSignals(() => told++);
-        await using var stop = signals.Token.Register(stopped.SetResult);
-        using var seen = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>
-        {
-            signal.Cancel = true; // The system would end these tests.
-            later.Release();
-        });
+        var notifications = 0;
+        using var signals = new StopSignals(() => notifications++);
 
-        Signals.HangUpProcess(Environment.ProcessId);
-        await stopped.Task.WaitAsync(TestContext.Current.CancellationToken);
-        await later.WaitAsync(TestContext.Current.CancellationToken);
-        Signals.HangUpProcess(Environment.ProcessId);
-        await later.WaitAsync(TestContext.Current.CancellationToken);
-        Assert.Equal(1, told);
+        Assert.False(WouldTerminate(signals));
+        Assert.True(signals.Token.IsCancellationRequested);
+
+        await Until.TrueAsync("a later signal is left to the operating system", () => WouldTerminate(signals));
+        Assert.Equal(1, notifications);
+    }
+
+    private static bool WouldTerminate(StopSignals signals)
+    {
+        var signal = new PosixSignalContext(PosixSignal.SIGHUP);
+        signals.Stop(signal);
+        return !signal.Cancel;
     }
 }
