@@ -168,10 +168,11 @@ public sealed class DoubtTests
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
         );
         Assert.All(calls, call => Assert.IsAssignableFrom<OrdoException>(call.Exception!.InnerException));
-        Assert.Equal(
-            Volatile.Read(ref creates),
-            calls.Count(call => call.Exception!.InnerException is OrdoUnknownException)
-        );
-        Assert.InRange(Volatile.Read(ref creates), 1, 11); // Each had its time from its beginning: from its turn on, all twelve would have been sent.
+        Assert.NotEqual(0, Volatile.Read(ref creates));
+
+        // A write that is sent just before its deadline may never reach the member, and its outcome is still unknown.
+        // If each timeout started when the write's turn came, all twelve would have been sent.
+        var unknown = calls.Count(call => call.Exception!.InnerException is OrdoUnknownException);
+        Assert.InRange(unknown, Volatile.Read(ref creates), calls.Count - 1);
     }
 }
