@@ -71,15 +71,25 @@ public sealed class CancellationTests
         for (var round = 0; round < 40; round++)
         {
             using var cancel = new CancellationTokenSource();
+            var allStarted = new TaskCompletionSource();
             if (round == 1)
             {
-                Array.ForEach([.. world.Members], member => member.Saw = _ => cancel.Cancel()); // Each is done by then, and no answer has left.
+                // Cancel when every call observes the token, and an item is done but not yet answered.
+                foreach (var member in world.Members)
+                {
+                    member.Saw = _ =>
+                    {
+                        allStarted.Task.Wait(Wait.Limit);
+                        cancel.Cancel();
+                    };
+                }
             }
 
             var calls = Enumerable
                 .Range(0, 25)
                 .Select(i => orders.NextAsync(i % 2 == 0 ? cancel.Token : CancellationToken.None).AsTask())
                 .ToList();
+            allStarted.SetResult();
             for (var spin = round == 1 ? 0 : random.Next(2000); spin > 0; spin--)
             {
                 Thread.Yield();

@@ -68,22 +68,15 @@ public sealed class FailureTests
     [Fact]
     public async Task A_request_that_was_refused_every_time_is_not_done()
     {
-        for (var attempt = 0; attempt < 10; attempt++)
-        {
-            await using var world = await World.StartAsync(timeout: World.Short);
-            world.Members[0].Treat = _ => Treatment.Refuse;
-            var call = world.Client.Sequence("orders").NextAsync().AsTask();
-            var failure = await Assert.ThrowsAnyAsync<OrdoException>(() => call);
-            Assert.Equal(0, world.Cluster.Given("orders"));
-            if (failure is OrdoNotDoneException)
-            {
-                return;
-            }
+        var (random, clock, rejections) = (new LockedRandom(1), new FastClock(), 0);
+        await using var member = await FakeMember.StartAsync(new FakeCluster());
+        await using var client = World.ClientOf(World.Options(members: member), random, clock);
+        member.Treat = _ => Treatment.Refuse;
 
-            Assert.IsType<OrdoUnknownException>(failure); // It was on its way once more when its time was over: a matter of milliseconds.
-        }
-
-        Assert.Fail("It was on its way each time.");
+        // The client draws its backoff after a rejection, so no attempt is in flight when the deadline passes.
+        random.Drawn = () => clock.Skip(Interlocked.Increment(ref rejections) == 2 ? World.Long : TimeSpan.Zero);
+        await Assert.ThrowsAsync<OrdoNotDoneException>(async () => await client.Sequence("orders").NextAsync());
+        Assert.Equal(0, member.Cluster.Given("orders"));
     }
 
     /// <summary>Such a member does not see the messages of an item: to it, it is a request for ids.</summary>

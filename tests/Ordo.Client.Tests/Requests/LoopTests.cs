@@ -196,7 +196,10 @@ public sealed class LoopTests
         world.Members[0].Saw = _ => reached.TrySetResult();
         world.Members[0].Treat = _ => Treatment.DoSilently;
         var orders = world.Client.Sequence("orders");
-        var early = orders.NextAsync();
+
+        // NextAsync is bypassed because it returns an ordinary task while another test listens to the telemetry.
+        var request = world.Client.Next((RemoteSequence)orders, 1, key: null, CancellationToken.None);
+        var early = new ValueTask<long>(request, request.Version);
         await reached.Task;
         Assert.Throws<InvalidOperationException>(() => early.GetAwaiter().GetResult());
         var other = orders.NextAsync().AsTask();
