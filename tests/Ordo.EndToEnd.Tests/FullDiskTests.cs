@@ -38,7 +38,7 @@ public sealed class FullDiskTests
         disk!.Resize(mebibytes: 40);
         Answer? answer = null;
         await Until.TrueAsync("the member has room again", async () =>
-            (answer = await cluster.Member(1).NextAsync(Sequence)).Status == HttpStatusCode.OK
+            (answer = await cluster.Member(1).NextAsync(Sequence, "after-resize")).Status == HttpStatusCode.OK
         );
         Assert.Equal(ids + 3, answer!.First);
         await Until.TrueAsync("the member is ready", cluster.Member(1).IsReadyAsync);
@@ -99,7 +99,9 @@ public sealed class FullDiskTests
             unknown.AddRange(keys.Where((_, i) => answers[i].Status == HttpStatusCode.GatewayTimeout));
             if (
                 Array.Exists(answers, answer =>
-                    answer.Status != HttpStatusCode.OK && answer.Text.Contains("disk", StringComparison.Ordinal)
+                    answer.Status != HttpStatusCode.OK
+                    && answer.Text.Contains("disk", StringComparison.Ordinal)
+                    && !answer.Text.Contains("does not answer", StringComparison.Ordinal) // That is a slow flush.
                 )
             )
             {

@@ -24,9 +24,16 @@ public sealed class MembersTests
             Assert.Equal(3, (await Task.WhenAll(numbers)).Distinct().Count());
             await cluster.KillAsync(id);
             Directory.Delete(cluster.DataOf(id), recursive: true);
+
+            // With two members left, a stall of either one ends the term. The command is idempotent, so it is repeated.
+            Finished? replaced = null;
+            await Until.TrueAsync(
+                () => $"member {id} is replaced: {string.Join(" | ", replaced!.Errors)}",
+                async () => (replaced = await RunAsync(cluster, "replace", $"{id}")).ExitCode == 0
+            );
             Assert.StartsWith(
                 $"member {id} is awaited: start it with an empty directory",
-                Assert.Single((await RunAsync(cluster, "replace", $"{id}")).Output),
+                Assert.Single(replaced!.Output),
                 StringComparison.Ordinal
             );
             cluster.StartMember(id);
@@ -41,7 +48,12 @@ public sealed class MembersTests
     {
         await using var cluster = await ServedCluster.StartAsync(
             4,
-            prepare: cluster => Reduce(cluster, to: 3),
+            prepare: cluster =>
+            {
+                // The commands below are sent once, and only to members 1 to 3, so the leader must not change.
+                cluster.Configure("election", new JsonObject { ["timeoutMinMs"] = 3000, ["timeoutMaxMs"] = 4000 });
+                Reduce(cluster, to: 3);
+            },
             started: 3
         );
         Assert.Equal(1, (await cluster.Member(1).NextAsync("invoices")).First);

@@ -28,7 +28,13 @@ internal sealed class ServedCluster : IAsyncDisposable
             peerPort = member.PeerPort,
             data = $"member-{member.Id}",
         });
-        var file = new Dictionary<string, object> { ["cluster"] = new { members = entries } };
+        var file = new Dictionary<string, object>
+        {
+            ["cluster"] = new { members = entries },
+
+            // A member fails its requests when a flush takes twice this long, so allow for a busy machine.
+            ["election"] = new { timeoutMaxMs = 1000 },
+        };
         if (storage is not null)
         {
             file["storage"] = storage;

@@ -179,8 +179,9 @@ public sealed class MainJobTests
     private static async Task<long> RestartAllAsync(UpCluster cluster)
     {
         var processes = cluster.Members.Select(member => cluster.ProcessOf(member.Id)).ToList();
-        Signals.KillProcess(cluster.Up.Id);
+        Signals.StopProcess(cluster.Up.Id); // While it is stopped, it neither restarts nor reaps its members.
         processes.ForEach(Signals.KillProcess);
+        Signals.KillProcess(cluster.Up.Id);
         await Until.TrueAsync("all ports are free", () => MemberPorts.AreFree(cluster.Members));
         await cluster.StartAgainAsync();
         return (await cluster.Member(2).NextAsync(Sequence)).First;
