@@ -198,8 +198,11 @@ public sealed class ClientSessionTests : IDisposable
         var address = FreeAddress.Take();
         web.Urls.Add($"http://{address}");
         await web.StartAsync(TestContext.Current.CancellationToken);
-        Assert.Equal(
-            "> There is no Registry/Node on this address: whoever answers does not speak gRPC",
+
+        // If the server closes the connection before the request is sent, .NET reports only a failed handshake.
+        Assert.Matches(
+            "^> There is no Registry/Node on this address: "
+                + "(whoever answers does not speak gRPC$|An HTTP/2 connection could not be established)",
             (await TypeAsync($"connect {address}"))[0]
         );
     }
