@@ -199,10 +199,11 @@ public sealed class ClientSessionTests : IDisposable
         web.Urls.Add($"http://{address}");
         await web.StartAsync(TestContext.Current.CancellationToken);
 
-        // If the server closes the connection before the request is sent, .NET reports only a failed handshake.
+        // If the server closes the connection before the request is sent, .NET reports only the closed connection.
         Assert.Matches(
             "^> There is no Registry/Node on this address: "
-                + "(whoever answers does not speak gRPC$|An HTTP/2 connection could not be established)",
+                + "(whoever answers does not speak gRPC$|An HTTP/2 connection could not be established"
+                + "|Broken pipe|Connection reset by peer)",
             (await TypeAsync($"connect {address}"))[0]
         );
     }

@@ -47,10 +47,14 @@ public sealed class CheckpointRoutesTests
     {
         await using var cluster = new Cluster(1);
         await cluster.StartAsync(1);
-        using var client = new HttpClient { BaseAddress = cluster.Api(1).Address };
+        using var handler = new SocketsHttpHandler { Expect100ContinueTimeout = Until.Limit };
+        using var client = new HttpClient(handler) { BaseAddress = cluster.Api(1).Address };
         Assert.Equal(HttpStatusCode.NotFound, await SaveAsync(client, "unknown", 1, [1]));
         Assert.Equal("unknown-topic", (await cluster.Api(1).GetAsync("/v1/topics/unknown/checkpoint")).Code);
         await cluster.Api(1).PutAsync("/v1/topics/full", "{}");
+
+        // Kestrel drains a rejected body for only 5 seconds, so the client waits for the response before sending it.
+        client.DefaultRequestHeaders.ExpectContinue = true;
         Assert.Equal(
             HttpStatusCode.RequestEntityTooLarge,
             await SaveAsync(client, "full", 1, new byte[(64 * 1024 * 1024) + 1])

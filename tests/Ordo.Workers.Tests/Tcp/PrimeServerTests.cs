@@ -104,7 +104,7 @@ public sealed class PrimeServerTests
 
         await server.StopAsync();
         silent.HearEnd();
-        waiting.HearEnd();
+        HearTheRestAndTheEnd(waiting); // The connection is reset if the server had not accepted it yet.
         HearTheRestAndTheEnd(typing);
         HearTheRestAndTheEnd(deaf);
         Assert.Equal(["", "Shutting down", "Done"], server.Lines.TakeLast(3));
