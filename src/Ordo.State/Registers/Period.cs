@@ -9,7 +9,7 @@ internal sealed class Period(PeriodRow row)
 {
     private const int SmallestBlock = 64; // Numbers that start again each day have many periods with a few.
 
-    private PrintedForm? _form;
+    private (NumberFormat Format, PrintedForm Form)? _cached;
 
     /// <summary>The row; <see cref="ContentHash.Replace"/> changes it in place.</summary>
     public PeriodRow Row = row;
@@ -23,11 +23,22 @@ internal sealed class Period(PeriodRow row)
     /// <summary>What the hashes of its numbers begin with, so that a number counts for this period only.</summary>
     public ulong Seed { get; } = Hash64.Of(BitConverter.GetBytes(row.Begin.DayNumber), KeyTable.SeedOf(row.Name));
 
-    /// <summary>
-    /// How numbers of a date are printed. As a rule it is the date of the number before, and nothing is made anew.
-    /// </summary>
-    public PrintedForm FormOf(DateOnly date, NumberFormat format) =>
-        _form?.Date == date ? _form : _form = format.FormOf(date);
+    /// <summary>Returns how the numbers of a date are printed. The most recent result is cached.</summary>
+    /// <remarks>
+    /// Reads also fill the cache, and it is not part of a snapshot, so its content differs between members. It must
+    /// therefore be keyed by every input of the result.
+    /// </remarks>
+    public PrintedForm FormOf(DateOnly date, NumberFormat format)
+    {
+        if (_cached is { } cached && cached.Form.Date == date && ReferenceEquals(cached.Format, format))
+        {
+            return cached.Form;
+        }
+
+        var form = format.FormOf(date);
+        _cached = (format, form);
+        return form;
+    }
 
     /// <summary>Finds a number that was given and is not archived.</summary>
     public bool TryFind(long id, out NumberRow number)

@@ -24,6 +24,24 @@ public sealed class RegisterTests
         Assert.Equal(["INV-2026-00003", "INV-2026-00004"], Texts(Issue(LastDay, count: 2)));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_new_format_applies_whether_or_not_the_register_was_read(bool isRead)
+    {
+        Issue(LastDay.AddDays(-1));
+        Issue(LastDay);
+        Void("INV-2026-00001");
+        Void("INV-2026-00002");
+        Assert.Equal(CommandStatus.Ok, _driver.Apply(new SetFormatCommand("invoices", "B-{yyyy}-{id:000}")).Status);
+        if (isRead)
+        {
+            Register();
+        }
+
+        Assert.Equal("B-2026-003", Text(Issue(LastDay)));
+    }
+
     [Fact]
     public void A_key_gets_its_first_answer_whatever_date_it_sends()
     {
