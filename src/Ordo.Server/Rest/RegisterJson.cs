@@ -72,15 +72,13 @@ internal static class RegisterJson
                 number.Key,
                 number.Reason is null ? null : Time(number.VoidedMs),
                 number.Reason,
-            }.Select(Cell)
+            }.Select(text => Cell(SpreadsheetText.Escape(text ?? "")))
         ) + "\n";
 
     private static string? Date(NumberView number) => number.Date?.ToString("O", CultureInfo.InvariantCulture);
 
     private static string? Time(long unixMs) => unixMs == 0 ? null : UnixTime.ToText(unixMs);
 
-    private static string Cell(string? text) =>
-        text is null ? ""
-        : text.IndexOfAny(Quotes) < 0 ? text
-        : $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+    private static string Cell(string text) =>
+        text.IndexOfAny(Quotes) < 0 ? text : $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 }

@@ -32,8 +32,13 @@ internal sealed class Register(ContentHash content, RegisterRow row, long start)
     /// <summary>How many numbers it holds.</summary>
     public int Count => _periods.Values.Sum(static period => period.Numbers.Count);
 
-    /// <summary>How many numbers were archived ever: whoever reads in pages sees that some have gone.</summary>
-    public long Archived => _periods.Values.Sum(static period => period.Row.KeptFrom - period.Row.Start);
+    /// <summary>
+    /// How many numbers were ever archived, modulo 2^64. A paged read compares it to detect an archive between pages.
+    /// </summary>
+    public long Archived =>
+        _periods.Values.Aggregate(0L, static (sum, period) =>
+            unchecked(sum + (period.Row.KeptFrom - period.Row.Start))
+        );
 
     public Period? Find(DateOnly begin) => _periods.GetValueOrDefault(begin);
 

@@ -2,6 +2,7 @@ using System.Text;
 using Microsoft.VisualBasic.FileIO;
 using Ordo.Api;
 using Ordo.CommandLine;
+using Ordo.State;
 
 namespace Ordo.Registers;
 
@@ -38,10 +39,10 @@ internal static class RegisterFile
     )
     {
         await using var file = new FileStream(
-            Path.Combine(Path.GetTempPath(), Path.GetRandomFileName()),
+            Path.GetTempFileName(), // Only its owner can read it.
             new FileStreamOptions
             {
-                Mode = FileMode.CreateNew,
+                Mode = FileMode.Open,
                 Access = FileAccess.ReadWrite,
                 Options = FileOptions.DeleteOnClose,
             }
@@ -114,11 +115,11 @@ internal static class RegisterFile
 /// <summary>One number of a register.</summary>
 internal readonly record struct RegisterLine(string[] Fields)
 {
-    public string Number => Fields[0];
+    public string Number => SpreadsheetText.Unescape(Fields[0]);
     public string Period => Fields[1];
     public string Date => Fields[3];
     public string Time => Fields[4];
-    public string Key => Fields[5];
+    public string Key => SpreadsheetText.Unescape(Fields[5]);
     public bool IsVoid => Fields[6].Length > 0 || Reason.Length > 0;
-    public string Reason => Fields[7];
+    public string Reason => SpreadsheetText.Unescape(Fields[7]);
 }

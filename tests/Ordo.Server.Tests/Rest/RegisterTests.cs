@@ -73,6 +73,44 @@ public sealed class RegisterTests(OneMember member) : IClassFixture<OneMember>
         Assert.EndsWith(",\"no, \"\"paid\"\"\"\n", table.Text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("equals", "=1+1")]
+    [InlineData("plus", "+1")]
+    [InlineData("minus", "-1")]
+    [InlineData("at", "@SUM(A1)")]
+    [InlineData("apostrophe", "'=1")]
+    public async Task The_CSV_export_escapes_formulas_reversibly(string name, string text)
+    {
+        await CreateAsync(name);
+        await NextAsync($$"""{"date":"2026-12-31","key":"{{text}}"}""", name);
+        await _api.SendAsync("POST", $"/v1/sequences/{name}/void", $$"""{"number":1,"reason":"{{text}}"}""");
+
+        var table = await _api.SendAsync("GET", $"/v1/sequences/{name}/register", headers: ("Accept", "text/csv"));
+        var cells = table.Text.Split('\n')[1].Split(',');
+        Assert.Equal(($"'{text}", $"'{text}"), (cells[5], cells[7]));
+        Assert.Equal(text, State.SpreadsheetText.Unescape(cells[5]));
+    }
+
+    [Fact]
+    public async Task A_register_can_be_read_after_its_periods_skipped_to_very_large_numbers()
+    {
+        const string path = "/v1/sequences/large";
+        await CreateAsync("large");
+        await NextAsync("""{"date":"2026-12-31"}""", "large");
+        await NextAsync("""{"date":"2027-12-31"}""", "large");
+        var position = (await _api.GetAsync($"{path}/register")).Header("Ordo-Position");
+        await _api.SendAsync("POST", $"{path}/archive", $$"""{"position":{{position}}}""");
+        const long last = long.MaxValue - 5;
+        var released = await _api.SendAsync(
+            "POST",
+            $"{path}/release",
+            $$"""{"above":["V-2026-{{last}}","V-2027-{{last}}"]}"""
+        );
+
+        Assert.True(released.Response.IsSuccessStatusCode, released.Text);
+        Assert.Equal(HttpStatusCode.OK, (await _api.GetAsync($"{path}/register")).Status);
+    }
+
     [Fact]
     public async Task An_archive_of_more_than_one_page_is_removed_and_nothing_that_came_later()
     {
