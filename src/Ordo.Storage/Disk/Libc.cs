@@ -19,7 +19,7 @@ internal static partial class Libc
 
     public const int NotNeeded = 4; // POSIX_FADV_DONTNEED
 
-    private const uint CreatedFileMode = 0x1A4; // Octal 644: its owner writes, everybody reads.
+    private const uint CreatedFileMode = 0x180; // Octal 600, so that no other user can hold the lock file.
 
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     public static partial int FlushData(SafeFileHandle file);

@@ -37,8 +37,19 @@ public sealed class PosixDisk : IDisk
         return names;
     }
 
-    public IDiskFile Create(string name) =>
-        new PosixFile(OpenHandle(name, FileMode.CreateNew, FileAccess.ReadWrite), name);
+    /// <summary>Creates a file that only its owner can read and write. On Windows it inherits its ACL.</summary>
+    public IDiskFile Create(string name)
+    {
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        }
+
+        // File.OpenHandle cannot set the mode, and changing it afterward would let another user open the file first.
+        AsIOException(PathOf(name), path => new FileStream(path, options)).Dispose();
+        return Open(name);
+    }
 
     public IDiskFile Open(string name, FileAccess access = FileAccess.ReadWrite) =>
         new PosixFile(OpenHandle(name, FileMode.Open, access), name);
