@@ -12,12 +12,14 @@ public sealed partial class MemberHost
     /// <returns>Who leads then; this one still when nobody took over in time. Null when it did not lead.</returns>
     public async Task<int?> TransferLeaderAsync(int? to)
     {
-        if (await ViewAsync() is not { } view || view.Leader != Self)
+        if (await ViewAsync() is not { } view || view.Leader != view.Self)
         {
             return null;
         }
 
-        PostQuietly(new TransferInput(new MemberId(to ?? 0)));
+        // Callers know only a member's number, but Raft identifies a replaced member by its generation too.
+        var target = to is { } number ? view.Roster[number]?.Id ?? new MemberId(number) : MemberId.None;
+        PostQuietly(new TransferInput(target));
         for (
             var until = TurnClock.Now + (2 * _options.ElectionTimeoutMax);
             to != Self.Value && _links.Count > 0 && TurnClock.Now < until;
@@ -25,7 +27,7 @@ public sealed partial class MemberHost
         )
         {
             await Task.Delay(TransferLook, _time);
-            if (await ViewAsync() is { Leader: { IsNone: false } leader } && leader != Self)
+            if (await ViewAsync() is { Leader: { IsNone: false } leader } && leader != view.Self)
             {
                 return leader.Value;
             }

@@ -186,6 +186,11 @@ internal sealed partial class PeerLink : IAsyncDisposable
         MemberCertificates? certificates
     )
     {
+        if (IPAddress.TryParse(address.Host, out var ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any)))
+        {
+            return (null, $"{address.Host} is a wildcard address, which cannot be connected to.");
+        }
+
         try
         {
             using var socket = NewSocket();
@@ -201,6 +206,10 @@ internal sealed partial class PeerLink : IAsyncDisposable
         catch (AuthenticationException)
         {
             return (null, "it speaks no TLS.");
+        }
+        catch (ArgumentException)
+        {
+            return (null, "that is not a valid host name.");
         }
         catch (Exception failure) when (failure is SocketException or IOException or OperationCanceledException)
         {

@@ -50,6 +50,34 @@ public sealed class TransferTests
         );
     }
 
+    [Fact]
+    public async Task Leadership_can_be_transferred_to_a_replaced_member_and_away_from_it()
+    {
+        await using var cluster = new Hosting.Cluster(3);
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartAsync));
+        Hosting.Api[] members = [cluster.Api(1), cluster.Api(2), cluster.Api(3)];
+        await cluster.StopAsync(3);
+        Directory.Delete(cluster.Members[2].Data, recursive: true);
+        await UntilAcceptedAsync(members[..2], "/v1/cluster/members", """{"replace":3}""");
+        await cluster.StartAsync(3);
+
+        await UntilAcceptedAsync(members, Path, """{"to":3}""");
+        await UntilAcceptedAsync(members, Path, """{"to":1}""");
+    }
+
+    [Theory]
+    [InlineData("0.0.0.0", 1)]
+    [InlineData("[::]", 1)]
+    [InlineData("a", 300)]
+    public async Task Adding_a_member_at_an_impossible_address_is_rejected(string hostPart, int repetitions)
+    {
+        await using var cluster = new Hosting.Cluster(1);
+        await cluster.StartAsync(1);
+        var host = string.Concat(Enumerable.Repeat(hostPart, repetitions));
+        var response = await cluster.Api(1).SendAsync("POST", "/v1/cluster/members", $$"""{"add":"{{host}}:7412"}""");
+        Assert.Equal(HttpStatusCode.Conflict, response.Status);
+    }
+
     [Theory]
     [InlineData("{}", HttpStatusCode.Conflict, "No other member has taken over")]
     [InlineData("""{"to":1}""", HttpStatusCode.OK, """{"leader":1}""")]
@@ -63,5 +91,14 @@ public sealed class TransferTests
         var answer = await cluster.Api(1).SendAsync("POST", Path, body);
         Assert.Equal(status, answer.Status);
         Assert.Contains(told, answer.Text, StringComparison.Ordinal);
+    }
+
+    /// <summary>Sends a request to the members in turn until the leader accepts it.</summary>
+    private static Task UntilAcceptedAsync(Hosting.Api[] members, string path, string body)
+    {
+        var attempt = 0;
+        return Until.TrueAsync($"{path} accepts {body}", async () =>
+            (await members[attempt++ % members.Length].SendAsync("POST", path, body)).Status == HttpStatusCode.OK
+        );
     }
 }
