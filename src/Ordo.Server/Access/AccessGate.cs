@@ -48,7 +48,7 @@ internal sealed class AccessGate(MemberHost host, string firstAdmin, TimeSpan de
                         is { } problem
                 )
                 {
-                    Tell(
+                    WriteDenial(
                         context.Response,
                         context.Request.ContentType?.StartsWith(GrpcType, StringComparison.Ordinal) == true,
                         problem
@@ -118,7 +118,7 @@ internal sealed class AccessGate(MemberHost host, string firstAdmin, TimeSpan de
         return names is [var name] ? name : null;
     }
 
-    private static void Tell(HttpResponse response, bool isGrpc, Problem problem)
+    public static void WriteDenial(HttpResponse response, bool isGrpc, Problem problem)
     {
         if (!isGrpc)
         {

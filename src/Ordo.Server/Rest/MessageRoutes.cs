@@ -208,7 +208,7 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
             }
             else if ((found.Page ?? await WaitAsync(context, query, found.Place)) is { } page)
             {
-                Write(context.Response, name, page);
+                WriteIfStillPermitted(context, name, page);
             }
         }
     }
@@ -272,6 +272,18 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
         {
             return nothing;
         }
+    }
+
+    /// <summary>A long poll can outlast the permission that admitted it, so the permission is checked again.</summary>
+    private static void WriteIfStillPermitted(HttpContext context, string name, TopicPage page)
+    {
+        if (AccessGate.Refuse(context, Right.Read, name) is { } denied)
+        {
+            AccessGate.WriteDenial(context.Response, isGrpc: false, denied);
+            return;
+        }
+
+        Write(context.Response, name, page);
     }
 
     private static void Write(HttpResponse response, string name, TopicPage page)
