@@ -14,21 +14,23 @@ internal sealed partial class ServerCertificate
     private readonly TlsFiles _files;
     private readonly ILogger _log;
     private readonly Lock _lock = new();
-    private string _changed;
+    private string _loadedVersion;
+    private string? _failedVersion;
     private MemberCertificates _current;
 
     private ServerCertificate(TlsFiles files, ILogger log, DateTimeOffset now)
     {
         (_files, _log) = (files, log);
         _current = Read(files, now);
-        _changed = ChangeOf(files);
+        _loadedVersion = ChangeOf(files);
     }
 
     /// <summary>Whether members speak TLS to each other.</summary>
     public bool HasAuthority => _files.Authority.Length > 0;
 
     /// <summary>
-    /// What counts for a new connection. Changed files that cannot be used are told once, and the old ones go on.
+    /// The certificates for a new connection. If changed files cannot be loaded, the old certificates stay in use, the
+    /// error is logged once, and every new connection tries again, because the cause may be temporary.
     /// </summary>
     public MemberCertificates Current
     {
@@ -36,12 +38,14 @@ internal sealed partial class ServerCertificate
         {
             lock (_lock)
             {
+                var version = ""; // Stays empty if the files cannot even be examined.
                 try
                 {
-                    if (ChangeOf(_files) is var changed && changed != _changed)
+                    version = ChangeOf(_files);
+                    if (version != _loadedVersion)
                     {
-                        _changed = changed;
                         _current = Read(_files, DateTimeOffset.UtcNow);
+                        (_loadedVersion, _failedVersion) = (version, null);
                         LogRenewed(_files.Certificate);
                     }
                 }
@@ -53,7 +57,11 @@ internal sealed partial class ServerCertificate
                                 or CryptographicException
                     )
                 {
-                    LogNotRenewed(failure.Message);
+                    if (version != _failedVersion)
+                    {
+                        _failedVersion = version;
+                        LogNotRenewed(failure.Message);
+                    }
                 }
 
                 return _current;
@@ -77,6 +85,7 @@ internal sealed partial class ServerCertificate
         var certificates = Read(Settings.TlsCertificate, files.Certificate);
         var key = Read(Settings.TlsKey, files.Key);
         var chain = CertificatesOf(Settings.TlsCertificate, files.Certificate, certificates);
+        ExpectSupportedKeyType(chain[0], files);
         X509Certificate2? own = null;
         var fault = key.Contains("ENCRYPTED", StringComparison.Ordinal)
             ? "no private key without a password"
@@ -113,6 +122,21 @@ internal sealed partial class ServerCertificate
                     ).Ticks
                 )
         );
+
+    /// <summary>.NET cannot use Ed25519 or Ed448 keys for TLS, and reports them as if the key did not match.</summary>
+    private static void ExpectSupportedKeyType(X509Certificate2 leaf, TlsFiles files)
+    {
+        const string ed25519 = "1.3.101.112"; // RFC 8410, section 3.
+        const string ed448 = "1.3.101.113";
+        if (leaf.GetKeyAlgorithm() is ed25519 or ed448)
+        {
+            throw Wrong(
+                Settings.TlsCertificate,
+                files.Certificate,
+                "Ed25519 and Ed448 keys are not supported. Use a certificate with an RSA or ECDSA key."
+            );
+        }
+    }
 
     private static void ExpectValid(X509Certificate2 leaf, TlsFiles files, DateTimeOffset now)
     {

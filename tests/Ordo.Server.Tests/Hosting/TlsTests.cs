@@ -135,6 +135,46 @@ public sealed class TlsTests : IDisposable
         Fails(Files(future.ExportCertificatePem(), key), "tls:certificate is ", "it is valid from ");
     }
 
+    [Fact]
+    public void An_Ed25519_certificate_is_rejected_with_the_key_types_that_work()
+    {
+        using var root = Authority();
+        using var rootKey = root.GetECDsaPrivateKey()!;
+        var ed25519 = new PublicKey(new Oid("1.3.101.112"), parameters: null, new AsnEncodedData(new byte[32]));
+        var request = new CertificateRequest(new X500DistinguishedName("CN=member"), ed25519, HashAlgorithmName.SHA256);
+        using var certificate = request.Create(
+            root.SubjectName,
+            X509SignatureGenerator.CreateForECDsa(rootKey),
+            DateTimeOffset.UtcNow.AddDays(-1),
+            DateTimeOffset.UtcNow.AddDays(1),
+            serialNumber: [1]
+        );
+
+        var files = Files(certificate.ExportCertificatePem(), _key.ExportPkcs8PrivateKeyPem());
+        Fails(files, "tls:certificate is ", "Use a certificate with an RSA or ECDSA key.");
+    }
+
+    [Fact]
+    public void A_failed_reload_is_retried_without_another_change_of_the_files()
+    {
+        var now = DateTimeOffset.UtcNow;
+        using var old = Own(now.AddDays(-1), now.AddDays(1));
+        using var renewed = Own(now.AddDays(-1), now.AddDays(10));
+        var files = Files(old.ExportCertificatePem(), _key.ExportPkcs8PrivateKeyPem());
+        var loaded = ServerCertificate.Load(files, NullLoggerFactory.Instance)!;
+
+        Replace("not readable yet");
+        Assert.True(loaded.Current.Expires < now.AddDays(2));
+        Replace(renewed.ExportCertificatePem());
+        Assert.True(loaded.Current.Expires > now.AddDays(2));
+
+        void Replace(string content)
+        {
+            File.WriteAllText(files.Certificate, content);
+            File.SetLastWriteTimeUtc(files.Certificate, now.AddHours(1).UtcDateTime);
+        }
+    }
+
     private static void Fails(TlsFiles files, string start, string part)
     {
         using var directory = new TemporaryFolder();
