@@ -28,6 +28,7 @@ internal static class Ports
     {
         var certificate = options.Certificate;
         kestrel.AddServerHeader = false;
+        kestrel.AllowAlternateSchemes = true; // A proxy that terminates TLS sends ":scheme: https" over cleartext.
         Limit(kestrel.Limits, options);
         if (options.Self.ApiPort > 0)
         {
