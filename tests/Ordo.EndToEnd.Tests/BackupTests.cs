@@ -22,6 +22,7 @@ public sealed class BackupTests
         );
         await cluster.PrintedAsync("next", "invoices", "--count", "5");
 
+        Directory.CreateDirectory(Path.Combine(cluster.Folder, "restored", "lost+found")); // As on a new ext4 volume.
         var restored = await RestoreAsync(cluster.Folder, "restore", "ordo.backup");
         await using var up = RunningProgram.Ordo(cluster.Folder, "up", "--data", "restored", "--json");
         await up.LineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));

@@ -230,7 +230,12 @@ internal static class RestoreCommand
 
         public void RefuseUnlessEmpty()
         {
-            if (Directory.Exists(Data) && Directory.EnumerateFileSystemEntries(Data).Any())
+            // A newly formatted ext4 volume contains this directory and nothing else.
+            const string lostAndFound = "lost+found";
+            if (
+                Directory.Exists(Data)
+                && new DirectoryInfo(Data).EnumerateFileSystemInfos().Any(entry => entry.Name != lostAndFound)
+            )
             {
                 throw new CommandException($"'{Data}' is in use. Give --data an empty directory.");
             }

@@ -35,7 +35,8 @@ internal sealed class IssuedCheck
     {
         try
         {
-            using var text = file == "-" ? Console.In : new StreamReader(file);
+            // Unlike Console.In, a StreamReader recognizes the byte order mark that spreadsheets write.
+            using var text = new StreamReader(file == "-" ? Console.OpenStandardInput() : File.OpenRead(file));
             foreach (
                 var number in RegisterFile
                     .Lines(text, Separators)
