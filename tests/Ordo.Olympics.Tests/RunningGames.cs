@@ -58,9 +58,26 @@ public class RunningGames : IAsyncLifetime
     public Task<JsonObject?> AskAsync(string server, string request) =>
         _peers.AskAsync(server, request, TestContext.Current.CancellationToken);
 
-    public Task AllListedAsync() =>
-        Until.TrueAsync("all servers are listed", async () =>
-            (await AskAsync(Dispatcher, "getAllServers"))?["servers"]?.AsArray().Count == Count + 1
+    public Task AllListedAsync()
+    {
+        JsonObject? response = null;
+        return Until.TrueAsync(
+            () => $"all servers are listed. The dispatcher's last response was '{response}'.\n{DescribeServers()}",
+            async () =>
+            {
+                response = await AskAsync(Dispatcher, "getAllServers");
+                return response?["servers"]?.AsArray().Count == Count + 1;
+            }
+        );
+    }
+
+    private string DescribeServers() =>
+        string.Join(
+            '\n',
+            _servers.Select(server =>
+                $"{server.Key} {(server.Value.Exited.IsCompleted ? "has exited" : "is running")}: "
+                + string.Join(" | ", server.Value.Errors.TakeLast(10))
+            )
         );
 
     private static Task ThereAsync(RunningProgram server) =>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using Ordo.CommandLine;
 
 namespace Ordo.Api;
@@ -59,7 +60,7 @@ internal static class Download
                     throw new CommandException(trouble); // Others would say the same.
                 }
             }
-            catch (Exception failure) when (failure is HttpRequestException or TimeoutException)
+            catch (Exception failure) when (failure is HttpRequestException or SocketException or TimeoutException)
             {
                 trouble = trouble.Length > 0 ? trouble : $"{server}: {failure.Message}";
             }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using Ordo.CommandLine;
 using Ordo.Server.Options;
@@ -186,7 +187,7 @@ internal static class PrimaryCommand
             return XmlRpc.ReadInt(await answer.Content.ReadAsStringAsync(cancellation))
                 ?? throw new CommandException($"{server} has no id now: its own lines say why.");
         }
-        catch (HttpRequestException)
+        catch (Exception failure) when (failure is HttpRequestException or SocketException)
         {
             throw new CommandException(
                 $"no server answers at {server}: ask another one, or start some with 'ordo {SystemVerb.Name} primary'."

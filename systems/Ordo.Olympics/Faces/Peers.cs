@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -41,10 +42,11 @@ internal sealed class Peers(double seconds = 1) : IDisposable
             return await answer.Content.ReadAsStringAsync(stop);
         }
         catch (Exception failure)
-            when (failure is HttpRequestException
+            when (failure is HttpRequestException or SocketException
                 || (failure is OperationCanceledException && !stop.IsCancellationRequested)
             )
         {
+            // HttpClient does not wrap the SocketException if the peer resets the connection right after accepting it.
             return null;
         }
     }
