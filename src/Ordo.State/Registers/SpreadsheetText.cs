@@ -6,6 +6,7 @@ namespace Ordo.State;
 /// <remarks>
 /// Users choose idempotency keys and void reasons, and an auditor opens the export. The defense is the apostrophe
 /// prefix that OWASP recommends (https://owasp.org/www-community/attacks/CSV_Injection).
+/// It protects only cells that are split at commas, not a spreadsheet that is set to split at semicolons.
 /// </remarks>
 public static class SpreadsheetText
 {

@@ -177,7 +177,7 @@ internal static class RestoreCommand
     }
 
     /// <summary>Where the new cluster begins.</summary>
-    /// <param name="Data">What was given; nothing may be in it.</param>
+    /// <param name="Data">The target directory. It must be empty, except for <c>lost+found</c>.</param>
     /// <param name="Own">The directory of the member that begins.</param>
     /// <param name="IsSecure">Whether its members have certificates for each other.</param>
     /// <param name="Carried">
