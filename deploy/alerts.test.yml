@@ -11,8 +11,7 @@ tests:
       - { series: 'ordo_leader_changes_total{job="ordo", instance="a"}', values: "1x200" }
       - { series: 'ordo_disk_has_room{job="ordo", instance="a"}', values: "1x200" }
       - { series: 'ordo_disk_free_bytes{job="ordo", instance="a"}', values: "9e9-1000x200" }
-      - { series: 'ordo_keys{job="ordo", instance="a"}', values: "799999x200" }
-      - { series: 'ordo_register_numbers{job="ordo", instance="a"}', values: "799999x200" }
+      - { series: 'ordo_quota_used_percent{job="ordo", instance="a"}', values: "79x200" }
       - { series: 'ordo_commit_index{job="ordo", instance="a"}', values: "0+300000x200" }
       - { series: 'ordo_lag_entries{job="ordo", instance="a", member="2"}', values: "90000x200" }
       - { series: 'ordo_build_info{job="ordo", instance="a", version="1"}', values: "1x200" }
@@ -31,8 +30,7 @@ tests:
       - { alertname: OrdoDiskFilling, eval_time: 90m }
       - { alertname: OrdoFlushSlow, eval_time: 90m }
       - { alertname: OrdoMemberBehind, eval_time: 90m }
-      - { alertname: OrdoKeysFilling, eval_time: 90m }
-      - { alertname: OrdoRegistersFilling, eval_time: 90m }
+      - { alertname: OrdoQuotaAlmostUsed, eval_time: 90m }
       - { alertname: OrdoCertificateExpires, eval_time: 90m }
       - { alertname: OrdoVersionsDiffer, eval_time: 90m }
 
@@ -44,8 +42,7 @@ tests:
       - { series: 'ordo_leader_changes_total{job="ordo", instance="a"}', values: "0+1x200" }
       - { series: 'ordo_disk_has_room{job="ordo", instance="a"}', values: "0x200" }
       - { series: 'ordo_disk_free_bytes{job="ordo", instance="a"}', values: "15e9-50e6x200" }
-      - { series: 'ordo_keys{job="ordo", instance="a"}', values: "900000x200" }
-      - { series: 'ordo_register_numbers{job="ordo", instance="a"}', values: "900000x200" }
+      - { series: 'ordo_quota_used_percent{job="ordo", instance="a"}', values: "90x200" }
       - { series: 'ordo_commit_index{job="ordo", instance="a"}', values: "0+300000x200" }
       - { series: 'ordo_lag_entries{job="ordo", instance="a", member="2"}', values: "102000x200" }
       - { series: 'ordo_request_duration_seconds_count{job="ordo", instance="a", operation="next"}', values: "0+1000x200" }
@@ -66,8 +63,7 @@ tests:
           - { labels: '{alertname="OrdoDiskFilling", severity="ticket"}', value: 1 }
           - { labels: '{alertname="OrdoFlushSlow", severity="ticket"}', value: 1 }
           - { labels: '{alertname="OrdoMemberBehind", severity="ticket"}', value: 1 }
-          - { labels: '{alertname="OrdoKeysFilling", severity="ticket"}', value: 1 }
-          - { labels: '{alertname="OrdoRegistersFilling", severity="ticket"}', value: 1 }
+          - { labels: '{alertname="OrdoQuotaAlmostUsed", severity="ticket"}', value: 1 }
           - { labels: '{alertname="OrdoCertificateExpires", severity="ticket"}', value: 1 }
 
   - name: An upgrade may take a day, and no longer

@@ -74,21 +74,13 @@ groups:
           summary: "Member {{ $labels.member }} of {{ $labels.job }} is more than 10 s behind, as {{ $labels.instance }} hears."
           action: "It answers old reads, and is of no help when another member fails. Look at its disk and its network."
 
-      - alert: OrdoKeysFilling
-        expr: ordo_keys > 0.8 * 1e6
+      - alert: OrdoQuotaAlmostUsed
+        expr: ordo_quota_used_percent >= 80
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: "The table of idempotency keys is {{ $value | humanize }} of 1M full; at the end, requests with a new key are refused."
-          action: "Have busy sequences keep keys for a shorter time: ordo seq set NAME --key-retention 1d."
-
-      - alert: OrdoRegistersFilling
-        expr: ordo_register_numbers > 0.8 * 1e6
-        for: 10m
-        labels: { severity: ticket }
-        annotations:
-          summary: "The registers hold {{ $value | humanize }} of 1M numbers; at the end, documents get none."
-          action: "Archive what is closed: ordo seq register NAME --period 2025 --archive FILE."
+          summary: "A quota of the cluster is {{ $value }}% used. At 100%, requests that need more are rejected."
+          action: "Run 'ordo cluster quotas' to see which one. The members' logs say how to free it."
 
       - alert: OrdoCertificateExpires
         expr: ordo_certificate_expiry_seconds - time() < 14 * 86400

@@ -103,7 +103,10 @@ spec:
             httpGet: { path: /health/live, port: api }
             failureThreshold: 6
           resources:
-            requests: { cpu: 500m, memory: 512Mi }
+            # The quotas follow from the memory limit. With 2Gi they are 144 MiB for topics and 180 MiB for everything
+            # else (see "Memory and quotas" in docs/OPERATIONS.md).
+            requests: { cpu: 500m, memory: 2Gi }
+            limits: { memory: 2Gi }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -14,13 +14,13 @@ public sealed partial class MemberHost
     private static readonly TimeSpan RoomInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly List<MemberInput> _inputs = new(MaxInputsPerTurn);
-    private readonly TableWatch _keys = new(StateLimits.Standard.MaxKeys);
-    private readonly TableWatch _numbers = new(StateLimits.Standard.MaxNumbers);
+    private readonly QuotaWatch[] _quotaWatches = [.. Enum.GetValues<Resource>().Select(each => new QuotaWatch(each))];
     private readonly WaitingReads _waiting = new();
     private Instant _armed = Instant.Forever;
     private Instant _soundAt = Instant.Forever;
     private ICarrier? _carrier;
     private (LogIndex Saved, LogIndex? Needed) _snapshot; // What the newest one covers, and must before the member stops.
+    private LogIndex _lastUserChange; // The last entry in the recovered log that changes a user, or 0.
     private bool _inTurn;
     private bool _heard; // Another member has told how far it is.
 
@@ -74,6 +74,7 @@ public sealed partial class MemberHost
         var member = new Member(MemberOptions(), storage.Recovered, (ulong)Random.Shared.NextInt64(), _clock.Read());
         var snapshots = new SnapshotWork(storage, log.ReleaseUpTo, Metrics, PostQuietly, Fail, _log, _turns.Token);
         await using var timer = new Timer(_ => PostQuietly(new WakeInput()));
+        _lastUserChange = LastUserChangeIn(storage.Recovered.Order.Entries.Span);
         _snapshot.Saved = storage.Recovered.Order.SnapshotIndex;
         await using var carrier = _options.Carrier?.Invoke(
             new CarrierMember(
@@ -105,6 +106,35 @@ public sealed partial class MemberHost
             RefuseWaiting();
             await snapshots.Idle; // Nothing touches the directory any more when its lock goes.
         }
+    }
+
+    /// <summary>Runs before any response of a step, so the front ends never see users older than a response.</summary>
+    private void PublishUsers(Member member)
+    {
+        _users = member.State.Access.Users;
+        if (_users.Count > 0)
+        {
+            _hasUsers.TrySetResult();
+        }
+
+        // The log can have become shorter, if a leader has replaced the entry.
+        if (member.AppliedIndex >= LogIndex.Min(_lastUserChange, member.Order.LastIndex))
+        {
+            _usersRecovered.TrySetResult();
+        }
+    }
+
+    private static LogIndex LastUserChangeIn(ReadOnlySpan<Entry> entries)
+    {
+        for (var i = entries.Length - 1; i >= 0; i--)
+        {
+            if (entries[i].Kind == EntryKind.Command && CommandCodec.ChangesUsers(entries[i].Command.Span))
+            {
+                return entries[i].Index;
+            }
+        }
+
+        return default;
     }
 
     /// <summary>
@@ -183,6 +213,7 @@ public sealed partial class MemberHost
     {
         _view = null;
         _shown.TrySetResult();
+        _usersRecovered.TrySetResult();
         do
         {
             RefuseWaiting();
@@ -227,8 +258,8 @@ public sealed partial class MemberHost
             Metrics.Turned(_inputs.Count);
             Send(effects, log);
             member.EndTurn();
-            _users = member.State.Access.Users; // Before anybody hears that it holds.
             _level = member.State.Level.Now;
+            PublishUsers(member);
             Tell(member);
             effects.Answer(member.State);
             _waiting.Run(member.State);
@@ -242,7 +273,7 @@ public sealed partial class MemberHost
             _inTurn = false;
             _inputs.Clear();
             Show(member);
-            WarnOfFullTables(member);
+            WarnOfFullQuotas(member);
 
             if (_draining && member.IsIdle)
             {
@@ -465,7 +496,15 @@ public sealed partial class MemberHost
 
     private void Fail(Exception failure)
     {
-        _ended.TrySetResult(IsKnown(failure) ? failure.Message : failure.ToString());
+        var reason = failure switch
+        {
+            OutOfMemoryException =>
+                "The member ran out of memory. Give it at least as much as the members had when the state was "
+                    + "written. See 'Memory and quotas' in docs/OPERATIONS.md.",
+            _ when IsKnown(failure) => failure.Message,
+            _ => failure.ToString(),
+        };
+        _ended.TrySetResult(reason);
         _stop.Cancel();
     }
 
@@ -475,7 +514,8 @@ public sealed partial class MemberHost
             SnapshotEveryBytes = _options.SnapshotEveryBytes,
             MaxPendingCommands = _options.MaxPending,
             MaxPendingReads = _options.MaxPending,
-            TopicRoom = _options.TopicRoom,
+            MaxPendingBytes = Math.Min(_options.MaxRequestBytes, Node.MemberOptions.DefaultMaxPendingBytes),
+            Capacity = Quotas.ForMemory(_options.EffectiveMemoryBytes, _options.TopicRoom),
             IsSecure = _options.Certificates is not null,
             Roster = WithAddresses(_formation.Identity.Roster!),
             Raft = new RaftOptions
@@ -588,39 +628,30 @@ public sealed partial class MemberHost
     )]
     private partial void LogRefused(int peer, string reason, int member, string directory);
 
-    /// <summary>A member that replays its log sees tables that were full once, and are not any more.</summary>
-    private void WarnOfFullTables(Member member)
+    /// <summary>A member that replays its log does not warn, because the usage that it sees is outdated.</summary>
+    private void WarnOfFullQuotas(Member member)
     {
         if (!member.IsCaughtUp)
         {
             return;
         }
 
-        if (_keys.IsDue(member.State.KeyCount))
+        foreach (var watch in _quotaWatches)
         {
-            LogKeysFill(member.State.KeyCount, StateLimits.Standard.MaxKeys);
-        }
-
-        if (_numbers.IsDue(member.State.Registers.Count))
-        {
-            LogRegistersFill(member.State.Registers.Count, StateLimits.Standard.MaxNumbers);
+            if (watch.ShouldWarn(member.State.Quotas.FractionUsed(watch.Resource)))
+            {
+                LogQuotaAlmostUsed(watch.Resource, QuotaAdvice.For(watch.Resource));
+            }
         }
     }
 
     [LoggerMessage(
         EventId = 16,
         Level = LogLevel.Warning,
-        Message = "The table of idempotency keys is 80 % full: {Keys} of {Room}. Once it is full, requests with a new key are refused. Send fewer requests with keys, or have busy sequences keep them for a shorter time "
-            + "(ordo seq set NAME --key-retention 1d); that makes room as the keys of now expire."
+        Message = "The quota for {Resource} is 80% used. At 100%, requests that need more are rejected. {Advice} "
+            + "See 'ordo cluster quotas'."
     )]
-    private partial void LogKeysFill(int keys, int room);
-
-    [LoggerMessage(
-        EventId = 27,
-        Level = LogLevel.Warning,
-        Message = "The registers are 80 % full: {Numbers} of {Room} numbers. Once they are full, documents get none. Archive some: ordo seq register NAME --archive FILE."
-    )]
-    private partial void LogRegistersFill(int numbers, int room);
+    private partial void LogQuotaAlmostUsed(Resource resource, string advice);
 
     [LoggerMessage(
         EventId = 12,

@@ -1,4 +1,5 @@
 using Ordo.Machine;
+using Ordo.State;
 using Ordo.Storage;
 
 namespace Ordo.Node.Hosting;
@@ -40,7 +41,12 @@ public sealed partial class MemberHost
     /// <param name="address">Of its peer port, as <c>host:port</c>.</param>
     /// <param name="isLearner">Whether it stays without a vote, instead of getting one once it has caught up.</param>
     /// <returns>Its number once it takes part, or why it does not.</returns>
-    public async Task<(int Member, Failure? Failure)> AddAsync(string address, bool isLearner, TimeSpan deadline)
+    public async Task<(int Member, Failure? Failure)> AddAsync(
+        Principal principal,
+        string address,
+        bool isLearner,
+        TimeSpan deadline
+    )
     {
         if (MemberAddress.TryParse(address) is not { } place)
         {
@@ -65,15 +71,15 @@ public sealed partial class MemberHost
             )
             : (
                 hello.From.Value,
-                await ChangeAsync(new MemberChange.Add(hello with { Peers = address }, isLearner), deadline)
+                await ChangeAsync(principal, new MemberChange.Add(hello with { Peers = address }, isLearner), deadline)
             );
     }
 
     /// <summary>Has the members changed, if this one leads; gives why not, null when the change is in force.</summary>
-    public async Task<Failure?> ChangeAsync(MemberChange change, TimeSpan deadline)
+    public async Task<Failure?> ChangeAsync(Principal principal, MemberChange change, TimeSpan deadline)
     {
         var caller = new CommandTask();
-        if (Offer(new ChangeInput(caller, change)) is { } refusal)
+        if (Offer(new ChangeInput(caller, change, principal)) is { } refusal)
         {
             return refusal;
         }

@@ -35,6 +35,8 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
     private readonly HashSet<MemberId> _greeted = [];
     private readonly TaskCompletionSource _allGreeted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _shown = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _usersRecovered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _hasUsers = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _kept = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<string?> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -169,6 +171,14 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
     /// <summary>Who may do what, as this member has applied it; empty when everybody may do everything.</summary>
     public IReadOnlyList<AccessUser> Users => _users;
 
+    /// <summary>
+    /// Completes when <see cref="Users"/> contains every change in this member's own log, or there is no log to read.
+    /// </summary>
+    public Task UsersRecovered => _formation.State == FormationState.Formed ? _usersRecovered.Task : Task.CompletedTask;
+
+    /// <summary>Completes when this member has applied a user, or at once if no first admin is configured.</summary>
+    public Task FirstAdminCreated => _options.HasFirstAdmin ? _hasUsers.Task : Task.CompletedTask;
+
     /// <summary>Whether the cluster may have users that this member has not applied yet.</summary>
     public bool MayHaveUsers =>
         _level >= FeatureLevel.Members
@@ -231,10 +241,16 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
     /// <exception cref="ArgumentException">
     /// The command or the session breaks a rule; the face was to see that first.
     /// </exception>
-    public Task<CommandOutcome> SubmitAsync(Command command, SessionPlace? session, TimeSpan deadline)
+    public Task<CommandOutcome> SubmitAsync(
+        Principal principal,
+        Command command,
+        SessionPlace? session,
+        TimeSpan deadline
+    )
     {
         var caller = new CommandTask();
-        return TrySubmit(caller, command, session, deadline, Activity.Current?.Context ?? default) is { } error
+        return
+            TrySubmit(caller, principal, command, session, deadline, Activity.Current?.Context ?? default) is { } error
             ? Task.FromException<CommandOutcome>(new ArgumentException(error, nameof(command)))
             : caller.Task;
     }
@@ -248,6 +264,7 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
     /// <param name="trace">The trace that it belongs to; by default none.</param>
     public string? TrySubmit(
         ICommandCaller caller,
+        Principal principal,
         Command command,
         SessionPlace? session,
         TimeSpan deadline,
@@ -266,7 +283,7 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
             caller = new TracedCommand(caller, TimedCommand.OperationOf(command), trace, Id, Metrics.Traces);
         }
 
-        if (Offer(new SubmitInput(caller, command, session, now + deadline)) is { } refusal)
+        if (Offer(new SubmitInput(caller, command, session, now + deadline, principal)) is { } refusal)
         {
             caller.Failed(refusal);
         }

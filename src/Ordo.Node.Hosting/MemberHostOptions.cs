@@ -41,6 +41,9 @@ public sealed record MemberHostOptions : MemberSettings
     /// </summary>
     public Func<CarrierMember, ICarrier>? Carrier { get; init; }
 
+    /// <summary>Whether a first admin is configured, so that the cluster must never serve without users.</summary>
+    public bool HasFirstAdmin { get; init; }
+
     /// <summary>What stands before the name of a setting where its user writes it, for messages.</summary>
     public string SettingPrefix { get; init; } = "--";
 }

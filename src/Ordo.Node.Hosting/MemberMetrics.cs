@@ -236,16 +236,14 @@ public sealed class MemberMetrics : IDisposable
             now.Position
         );
         Gauge("ordo.sequences", "How many sequences there are.", now => now.Sequences);
-        Gauge("ordo.keys", "How many idempotency keys are kept; at 1000000 new ones are refused.", now => now.Keys);
-        Gauge("ordo.register.numbers", "How many numbers the registers hold; at 1000000 documents get none.", now =>
-            now.Numbers
-        );
+        Gauge("ordo.keys", "The number of stored idempotency keys.", now => now.Keys);
+        Gauge("ordo.register.numbers", "The number of entries in all registers.", now => now.Numbers);
         Gauge("ordo.topics", "How many topics there are.", now => now.Topics);
+        Gauge("ordo.topic.bytes", "The bytes of all messages and checkpoints.", now => now.TopicBytes, "By");
         Gauge(
-            "ordo.topic.bytes",
-            "What all topics take together; beyond topics:maxBytes messages are refused.",
-            now => now.TopicBytes,
-            "By"
+            "ordo.quota.used_percent",
+            "The used percentage of the cluster quota that is closest to its limit.",
+            now => (long)(100 * now.QuotaUsed)
         );
         Counter("ordo.ids", "Ids given by the whole cluster, as this member has applied them since it started.", now =>
             now.IdsGiven

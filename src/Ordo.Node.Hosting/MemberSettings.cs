@@ -24,13 +24,24 @@ public record MemberSettings
     /// <remarks>9 to 256 MiB, a multiple of 8. Default 16 MiB.</remarks>
     public int SegmentBytes { get; set; } = 16 * 1024 * 1024;
 
-    /// <summary>
-    /// How many bytes all topics together may take (<c>topics:maxBytes</c>): what would be more is refused.
-    /// </summary>
+    /// <summary>The upper limit for the messages and checkpoints of all topics (<c>topics:maxBytes</c>).</summary>
     /// <remarks>
-    /// 1 MiB to 1 GiB. Default 256 MiB. They are in memory, twice for a moment while a member catches up by a snapshot.
+    /// 1 MiB to 1 GiB. Default 256 MiB. The quota is lower if a member has too little memory or a lower setting.
     /// </remarks>
     public long TopicRoom { get; set; } = 256L * 1024 * 1024;
+
+    /// <summary>The heap size in bytes that this member plans for (<c>quotas:memoryBytes</c>).</summary>
+    /// <remarks>
+    /// The cluster's quotas follow from the smallest value among its members. The default, 0, means the heap limit of
+    /// the process. Set it if the member shares its process or its machine.
+    /// </remarks>
+    public long MemoryBytes { get; set; }
+
+    /// <summary>The value of <see cref="MemoryBytes"/>, with the default applied.</summary>
+    public long EffectiveMemoryBytes => MemoryBytes > 0 ? MemoryBytes : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+
+    /// <summary>The bytes of requests that may be in progress at once. Each is copied several times.</summary>
+    public long MaxRequestBytes => Math.Max(EffectiveMemoryBytes / 32, 4 * 1024 * 1024);
 
     /// <summary>
     /// The most commands, and the most reads, that wait for their outcome at once (<c>requests:maxPending</c>).

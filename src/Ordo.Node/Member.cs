@@ -16,10 +16,13 @@ public sealed class Member
 {
     private static readonly TimeSpan ReadsAgainAfter = TimeSpan.FromSeconds(2); // What an idle member hardly notices.
 
+    private const string NotAnAdmin = "The request no longer has the admin permission. Nothing was changed.";
+
     private readonly MemberOptions _options;
     private readonly Broadcast _order;
     private readonly StateComparison _comparison;
     private readonly Reconfiguration _members;
+    private readonly QuotaProposer _quotas;
     private readonly bool _isCarried;
     private readonly MemberEffects _effects = new();
     private readonly SortedDictionary<MemberId, (MemberStatus Status, Instant At)> _others = new(
@@ -49,6 +52,7 @@ public sealed class Member
         _time = start;
         Notes = recovered.Notes;
         _members = new Reconfiguration(options.Raft.Self, RosterOf(recovered.State), options.IsSecure);
+        _quotas = new QuotaProposer(options.Capacity);
         _isCarried = Roster.IsCarried;
         _comparison = new StateComparison { Members = Compared };
         Boot = recovered.Start.Boot;
@@ -115,6 +119,7 @@ public sealed class Member
         InputsTaken = 0;
         _time = time;
         _order.Begin(time);
+        ProposeQuotas(); // Before the inputs, so that the quotas already apply to the first client command.
         foreach (var input in inputs)
         {
             Take(input);
@@ -218,7 +223,8 @@ public sealed class Member
             State.Topics.Bytes,
             _idsGiven,
             _messagesPublished,
-            _order.DiskHasRoom
+            _order.DiskHasRoom,
+            State.Quotas.MaxFractionUsed
         );
 
     private Instant Now => _time.Now;
@@ -257,6 +263,10 @@ public sealed class Member
             case GreetedInput greeted:
                 _members.Greeted(greeted.Hello, Now);
                 _members.Lead(_order, State.Level.Now, Now);
+                break;
+            case ChangeInput change when _order.MayOrder && !State.Access.Allows(change.Principal, Right.Admin, ""):
+                // Only a leader proposes a change, and its state contains every acknowledged revocation.
+                _effects.CommandFailures.Add((change.Caller, new Failure(FailureKind.Refused, NotAnAdmin)));
                 break;
             case ChangeInput asked:
                 _members.Take(asked, _order, State.Level.Now, Now, _effects);
@@ -313,6 +323,39 @@ public sealed class Member
         {
             _effects.CommandFailures.Add((submit.Caller, refusal));
         }
+    }
+
+    private void ProposeQuotas()
+    {
+        var smallest = Now >= _statusDue && IsCaughtUp ? SmallestCapacity() : null;
+        if (_order.Refuses() is not null || _quotas.Next(State.Quotas.Current, smallest) is not { } command)
+        {
+            return;
+        }
+
+        if (_order.Submit(new SubmitInput(_quotas, command, Session: null, Instant.Forever)) is { } failure)
+        {
+            _quotas.Failed(failure);
+        }
+    }
+
+    /// <summary>Returns the smallest capacity among the members, or null until all have reported theirs.</summary>
+    private Quotas? SmallestCapacity()
+    {
+        var smallest = _options.Capacity;
+        foreach (var seat in Roster.Seats)
+        {
+            if (_others.TryGetValue(seat.Id, out var other))
+            {
+                smallest = Quotas.Min(smallest, other.Status.Capacity);
+            }
+            else if (seat.Id != _options.Raft.Self && seat.Id != Formation.Carrier)
+            {
+                return null;
+            }
+        }
+
+        return smallest;
     }
 
     private void TakeRead(ReadInput read)
@@ -407,16 +450,17 @@ public sealed class Member
     private Roster RosterOf(OrdoState state) =>
         state.Members.IsEmpty ? _options.Roster : RosterCodec.ReadEntry(state.Members.Span);
 
-    /// <remarks>A snapshot writes all messages of topics again: with as much delivered between two as they hold, a
-    /// message is written some three times in all, the log included. A new feature level gets one at once: a program
-    /// that does not know the level refuses the snapshot before it has written anything, and would find the entries
-    /// only while it runs (PROMISES 22).</remarks>
+    /// <remarks>
+    /// A snapshot writes the whole state. One is taken when the log since the last one is as large as the state, so
+    /// the cost per command stays constant as the state grows. A new feature level gets a snapshot at once: a program
+    /// that does not know the level then fails at start, before it has written anything.
+    /// </remarks>
     private void TakeSnapshot()
     {
         var repairs = AppliedIndex > default(LogIndex) && Repairs(AppliedIndex);
         var isDue =
             repairs
-            || _bytesSinceSnapshot >= Math.Max(_options.SnapshotEveryBytes, State.Topics.Bytes)
+            || _bytesSinceSnapshot >= Math.Max(_options.SnapshotEveryBytes, State.Quotas.TotalBytes)
             || State.Level.Now > _snapshotLevel;
         if (_snapshotUnderWay || !isDue)
         {
@@ -491,7 +535,8 @@ public sealed class Member
             AppliedIndex,
             _order.AgeToTell(),
             new Incarnation(Boot, FlushedRecord),
-            State.Hash
+            State.Hash,
+            _options.Capacity
         );
         foreach (var member in Order.Members.All)
         {
@@ -503,9 +548,10 @@ public sealed class Member
     }
 
     /// <summary>
-    /// What each member of a named cluster knows, seen or not: programs of before this level form none.
+    /// The feature level of the oldest program that speaks the current peer protocol. A member of a named cluster that
+    /// has not been seen yet supports at least this level.
     /// </summary>
-    private const int NamedLevel = 2;
+    private const int NamedLevel = FeatureLevel.Registers;
 
     /// <summary>
     /// Has the feature level raised before the first command that needs it; gives why that cannot be yet (PROMISES 22).

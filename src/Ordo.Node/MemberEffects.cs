@@ -107,8 +107,15 @@ public sealed record SnapshotToSave(LogIndex Index, Term Term, StateImage Image,
 /// <summary>What a member tells the others of itself, now and then.</summary>
 /// <param name="Flushed">Its start, and the newest record that is flushed (PROMISES 9).</param>
 /// <param name="Hash">The hash of its state after <paramref name="Applied"/> (PROMISES 9b).</param>
-public sealed record MemberStatus(OrderRole Role, LogIndex Applied, AgeWord Age, Incarnation Flushed, StateHash Hash)
-    : PeerMessage;
+/// <param name="Capacity">The largest quotas that the member can honor.</param>
+public sealed record MemberStatus(
+    OrderRole Role,
+    LogIndex Applied,
+    AgeWord Age,
+    Incarnation Flushed,
+    StateHash Hash,
+    Quotas Capacity = default
+) : PeerMessage;
 
 /// <summary>
 /// Commands of one origin, in a row from number <paramref name="First"/>, on their way to the leader.

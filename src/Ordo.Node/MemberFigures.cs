@@ -8,6 +8,7 @@ namespace Ordo.Node;
 /// <param name="IdsGiven">
 /// Ids of the whole cluster, as this member has applied them since it started; messages alike.
 /// </param>
+/// <param name="QuotaUsed">The used fraction of the quota that is closest to its limit.</param>
 public readonly record struct MemberFigures(
     OrderRole Role,
     int Leader,
@@ -26,5 +27,6 @@ public readonly record struct MemberFigures(
     long TopicBytes,
     long IdsGiven,
     long MessagesPublished,
-    bool DiskHasRoom
+    bool DiskHasRoom,
+    double QuotaUsed = 0
 );

@@ -8,8 +8,13 @@ namespace Ordo.Node;
 public abstract record MemberInput;
 
 /// <summary>A client's command; when the deadline passes it fails.</summary>
-public sealed record SubmitInput(ICommandCaller Caller, Command Command, SessionPlace? Session, Instant Deadline)
-    : MemberInput;
+public sealed record SubmitInput(
+    ICommandCaller Caller,
+    Command Command,
+    SessionPlace? Session,
+    Instant Deadline,
+    Principal Principal = default
+) : MemberInput;
 
 /// <summary>A client's read: linearizable, or of whatever this member has.</summary>
 public sealed record ReadInput(IReadCaller Caller, bool Local, Instant Deadline) : MemberInput;
@@ -26,7 +31,8 @@ public sealed record LinkDownInput(MemberId Peer) : MemberInput;
 public sealed record GreetedInput(Hello Hello) : MemberInput;
 
 /// <summary>Somebody wants another membership; the leader's caller hears when it is in force.</summary>
-public sealed record ChangeInput(ICommandCaller Caller, MemberChange Change) : MemberInput;
+public sealed record ChangeInput(ICommandCaller Caller, MemberChange Change, Principal Principal = default)
+    : MemberInput;
 
 /// <summary>A peer has found that its directory is an older copy.</summary>
 public sealed record OldCopyInput(MemberId Peer) : MemberInput;

@@ -1,10 +1,13 @@
 using Ordo.Ordering.Raft;
+using Ordo.State;
 
 namespace Ordo.Node;
 
 /// <summary>How one member behaves, the same in production and in the simulator.</summary>
 public sealed record MemberOptions
 {
+    public const long DefaultMaxPendingBytes = 64L * 1024 * 1024;
+
     public required RaftOptions Raft { get; init; }
 
     /// <summary>Whether it speaks TLS to members that do.</summary>
@@ -16,7 +19,7 @@ public sealed record MemberOptions
     public int MaxPendingCommands { get; init; } = 16_384;
 
     /// <summary>The most bytes of commands that left this member without a result yet.</summary>
-    public long MaxPendingBytes { get; init; } = 64L * 1024 * 1024;
+    public long MaxPendingBytes { get; init; } = DefaultMaxPendingBytes;
 
     public int MaxPendingReads { get; init; } = 16_384;
 
@@ -33,8 +36,8 @@ public sealed record MemberOptions
     /// </summary>
     public long SnapshotEveryBytes { get; init; } = 16L * 1024 * 1024;
 
-    /// <summary>How many bytes this member lets all topics have, when it takes a message.</summary>
-    public long TopicRoom { get; init; } = 256L * 1024 * 1024;
+    /// <summary>The largest quotas that this member can honor. The smallest member sets the cluster's.</summary>
+    public Quotas Capacity { get; init; } = Quotas.Default;
 
     /// <summary>How many entries stay in memory behind a snapshot, for followers that are a little behind.</summary>
     public int KeepEntries { get; init; } = 10_000;

@@ -87,7 +87,8 @@ internal sealed class OriginQueue(MemberId self, ulong boot, MemberOptions optio
                 timeMs: 0,
                 input.Session,
                 input.Command,
-                new Taken(clockMs, options.TopicRoom)
+                clockMs,
+                input.Principal
             ); // The time is the leader's to say.
             _ends.Add(_writer.Length);
         }
@@ -185,7 +186,14 @@ internal sealed class OriginQueue(MemberId self, ulong boot, MemberOptions optio
                 continue;
             }
 
-            if (state.TryFindAnswer(covered.Input.Session, covered.Input.Command, out var result))
+            if (
+                state.TryFindAnswer(
+                    covered.Input.Session,
+                    covered.Input.Command,
+                    covered.Input.Principal,
+                    out var result
+                )
+            )
             {
                 effects.Results.Add((covered.Input.Caller, result));
             }

@@ -7,7 +7,7 @@ namespace Ordo.Server;
 /// <summary>Brings a checkpoint into a topic part by part: whoever the face is, it holds one part at most.</summary>
 /// <remarks>Each call tells what became of the command that it had ordered last. Behind a failure the upload is over,
 /// and nothing of it counts: only <see cref="SealAsync"/> makes it a checkpoint.</remarks>
-internal sealed class CheckpointUpload(MemberHost member, string topic, TimeSpan deadline)
+internal sealed class CheckpointUpload(MemberHost member, Principal principal, string topic, TimeSpan deadline)
 {
     private readonly ulong _id = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
     private readonly byte[] _part = new byte[TopicRules.MaxPartBytes];
@@ -44,7 +44,12 @@ internal sealed class CheckpointUpload(MemberHost member, string topic, TimeSpan
             }
         }
 
-        return await member.SubmitAsync(new SealCheckpointCommand(topic, _id, _parts, offset), session: null, deadline);
+        return await member.SubmitAsync(
+            principal,
+            new SealCheckpointCommand(topic, _id, _parts, offset),
+            session: null,
+            deadline
+        );
     }
 
     public static bool IsGood(in CommandOutcome outcome) =>
@@ -54,6 +59,6 @@ internal sealed class CheckpointUpload(MemberHost member, string topic, TimeSpan
     {
         var part = new CheckpointPartCommand(topic, _id, _parts, _part.AsMemory(0, _length));
         (_length, _parts) = (0, _parts + 1);
-        return await member.SubmitAsync(part, session: null, deadline);
+        return await member.SubmitAsync(principal, part, session: null, deadline);
     }
 }

@@ -36,6 +36,7 @@ internal static class MemberOpening
             DataDirectory = options.DataDirectory,
             Bootstrap = options.Bootstrap,
             ClusterName = options.ClusterName,
+            HasFirstAdmin = options.FirstAdmin.Length > 0,
             SettingPrefix = options.SettingPrefix,
             Carrier = options.Order == "etcd" ? EtcdCarrier.To(options.Etcd, options.Bootstrap) : null,
             Certificates = options.Certificate is { HasAuthority: true } certificate ? () => certificate.Current : null,

@@ -55,6 +55,8 @@ internal sealed class MemberPorts(
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(loggers);
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
+        builder.Services.AddSingleton<AuthenticationThrottle>();
+        builder.Services.AddSingleton(new RequestMemory(options.MaxRequestBytes));
         builder.Services.AddRoutingCore();
         builder.Services.AddOpenApi("v1", Describe.Document);
         builder
@@ -141,7 +143,8 @@ internal sealed class MemberPorts(
         var face = new MemberFace(host, options.Deadline, options.MaxBodyBytes);
         SlowReaders.Limit(web, TimeProvider.System);
         HeadRequests.UseRouting(web);
-        new AccessGate(host, options.FirstAdmin, options.Deadline).Use(web);
+        var throttle = web.Services.GetRequiredService<AuthenticationThrottle>();
+        new AccessGate(host, options.FirstAdmin, options.Deadline, throttle).Use(web);
         UnansweredErrors.Use(web);
         DeclaredParameters.Use(web);
         new NextRoute(face).Map(web);
@@ -155,6 +158,7 @@ internal sealed class MemberPorts(
         new TransferRoute(face).Map(web);
         new MembersRoute(face).Map(web);
         new AccessRoutes(face).Map(web);
+        new QuotaRoute(face).Map(web);
         new BackupRoute(face).Map(web);
         new RegisterRoutes(face).Map(web);
         new ReleaseRoutes(face).Map(web);

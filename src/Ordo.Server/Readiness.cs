@@ -8,16 +8,21 @@ namespace Ordo.Server;
 /// </summary>
 internal static class Readiness
 {
+    public const string NoFirstAdmin = "The first admin of this cluster has not been created yet. Retry in a moment.";
+
     private static readonly TimeSpan Tick = TimeSpan.FromMicroseconds(1); // A member measures deadlines in whole microseconds.
 
-    /// <summary>Null when a barrier passes, else one sentence that says why not.</summary>
+    /// <summary>Returns null if a barrier passes and the first admin exists, or else the reason why not.</summary>
     public static async Task<string?> ReasonNotReadyAsync(MemberHost host)
     {
         var (limit, asked) = (host.ElectionTimeout, Stopwatch.GetTimestamp());
         var barrier = await host.ReadAsync(_ => true, local: false, limit);
-        return barrier.Failure is not { } failure ? null
-            : Stopwatch.GetElapsedTime(asked) + Tick < limit ? failure.Reason
-            : NoMajority(limit, host.LastRefusal);
+        if (barrier.Failure is not { } failure)
+        {
+            return host.FirstAdminCreated.IsCompleted ? null : NoFirstAdmin;
+        }
+
+        return Stopwatch.GetElapsedTime(asked) + Tick < limit ? failure.Reason : NoMajority(limit, host.LastRefusal);
     }
 
     private static string NoMajority(TimeSpan limit, string? refusal) =>

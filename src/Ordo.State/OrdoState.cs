@@ -25,14 +25,15 @@ public sealed class OrdoState
     internal OrdoState(StateLimits limits)
     {
         _origins = new OriginTable(_content);
-        _keys = new KeyStore(_content, limits);
-        Sequences = new SequenceTable(_content, limits, _keys);
-        Sessions = new SessionTable(_content, limits);
+        Quotas = new QuotaTable(_content, limits);
+        _keys = new KeyStore(_content, limits, Quotas);
+        Sequences = new SequenceTable(_content, limits, Quotas, _keys);
+        Sessions = new SessionTable(_content, limits, Quotas);
         Level = new FeatureLevel(_content);
-        Topics = new TopicTable(_content, limits, _keys, Changed);
-        Access = new AccessTable(_content);
-        Sequences.Registers = Registers = new RegisterTable(_content, limits, _keys, Sequences);
-        _features = [Sequences, Sessions, Level, Topics, Access, Registers];
+        Topics = new TopicTable(_content, limits, Quotas, _keys, Changed);
+        Access = new AccessTable(_content, Sessions);
+        Sequences.Registers = Registers = new RegisterTable(_content, limits, Quotas, _keys, Sequences);
+        _features = [Sequences, Sessions, Level, Topics, Access, Registers, Quotas];
         _content.Add(_clock);
     }
 
@@ -57,6 +58,8 @@ public sealed class OrdoState
     public AccessTable Access { get; }
 
     public RegisterTable Registers { get; }
+
+    public QuotaTable Quotas { get; }
 
     /// <summary>Who takes part, as <see cref="ChangeMembers"/> was last told; empty while that never changed.</summary>
     public ReadOnlyMemory<byte> Members => _members?.Bytes ?? default;
@@ -92,10 +95,7 @@ public sealed class OrdoState
             feature.Sweep(now.TimeMs);
         }
 
-        var result =
-            FeatureLevel.Of(command.Kind) > Level.Now ? CommandResult.Of(CommandStatus.LevelTooLow)
-            : command.Head.Session is { } request ? ExecuteInSession(request, command, now)
-            : _features[command.Feature].Execute(command, now);
+        var result = AuthorizeAndExecute(command, now);
         _content.Replace(ref _clock, new ClockRow(now.Position, now.TimeMs, ChainOn(result)));
         var isNew = result is { Status: CommandStatus.Ok, Repeated: false };
         var ids =
@@ -151,10 +151,19 @@ public sealed class OrdoState
     /// <summary>
     /// Finds, by session or key, what a request got whose effect came in a snapshot. False: unknown here (PROMISES 12).
     /// </summary>
-    public bool TryFindAnswer(SessionPlace? session, Command command, out CommandResult result)
+    /// <remarks>A principal finds only the responses that it could also get by repeating the request now.</remarks>
+    public bool TryFindAnswer(SessionPlace? session, Command command, Principal principal, out CommandResult result)
     {
+        var (right, name) = Permissions.Of(command);
+        if (!Access.TryResolve(principal, out var user) || user?.May(right, name) == false)
+        {
+            result = default;
+            return false;
+        }
+
         var digest = DigestOf(command);
-        if (session is { } request && Sessions.TryFindAnswer(request.SessionId, request.Number, TimeMs, out var answer))
+        var now = new Moment(Position, TimeMs, user);
+        if (session is { } request && Sessions.TryFindAnswer(request.SessionId, request.Number, now, out var answer))
         {
             result = command is IssueCommand issue
                 ? Registers.UnlessVoid(issue.Name, answer.For(digest))
@@ -230,11 +239,35 @@ public sealed class OrdoState
         _members = row;
     }
 
+    /// <summary>Checks the command's principal against the users at this log position, and executes it.</summary>
+    private CommandResult AuthorizeAndExecute(in CommandView command, Moment now)
+    {
+        if (FeatureLevel.Of(command.Kind) > Level.Now)
+        {
+            return CommandResult.Of(CommandStatus.LevelTooLow);
+        }
+
+        if (!Access.TryResolve(command.Head.Principal, out var user))
+        {
+            return CommandResult.Of(CommandStatus.Unauthenticated);
+        }
+
+        if (user is not null && !Permissions.Allow(user, command))
+        {
+            return CommandResult.Of(CommandStatus.Forbidden);
+        }
+
+        now = now with { User = user };
+        return command.Head.Session is { } request
+            ? ExecuteInSession(request, command, now)
+            : _features[command.Feature].Execute(command, now);
+    }
+
     /// <summary>Executes a request of a session once: what was executed before is answered from what is kept.</summary>
     private CommandResult ExecuteInSession(in SessionPlace request, in CommandView command, Moment now)
     {
         var digest = Answer.DigestOf(command.Body);
-        if (Sessions.Admit(request, digest, now.TimeMs, out var answer) is not { } session)
+        if (Sessions.Admit(request, digest, now, out var answer) is not { } session)
         {
             return command.Kind == CommandKind.Issue
                 ? Registers.UnlessVoid(((IssueCommand)command.ToCommand()).Name, answer)
@@ -242,7 +275,7 @@ public sealed class OrdoState
         }
 
         var result = _features[command.Feature].Execute(command, now);
-        if (!IsFull(result.Status))
+        if (!IsTemporary(result.Status))
         {
             Sessions.Keep(session, request.Number, digest, result);
         }
@@ -251,14 +284,18 @@ public sealed class OrdoState
     }
 
     /// <summary>
-    /// A refusal for want of room did nothing and may go well later: the same number may be asked again.
+    /// A command that lacked quota or permission had no effect and may succeed later. Its session does not store the
+    /// rejection, so the client can send the same request number again.
     /// </summary>
-    private static bool IsFull(CommandStatus status) =>
+    private static bool IsTemporary(CommandStatus status) =>
         status
-            is CommandStatus.KeysFull
+            is CommandStatus.Forbidden
+                or CommandStatus.KeysFull
                 or CommandStatus.SequencesFull
                 or CommandStatus.SessionsFull
                 or CommandStatus.TopicsFull
+                or CommandStatus.ConsumersFull
+                or CommandStatus.MessagesFull
                 or CommandStatus.AccessFull
                 or CommandStatus.RegistersFull;
 

@@ -1,6 +1,6 @@
 namespace Ordo.State;
 
-/// <summary>How much the state holds at most.</summary>
+/// <summary>The maximum number of records in each table. <see cref="Quotas"/> also limit their bytes.</summary>
 /// <remarks>
 /// Every member must have the same numbers, so they are no options; only a test builds a state with others.
 /// </remarks>

@@ -48,7 +48,7 @@ internal sealed class FaultyMember(OrdoFaults faults, Func<MemberHost> host) : I
             return new CommandOutcome(default, fault.Kind == FaultKind.Refused ? Refused : NotSeen);
         }
 
-        var outcome = await host().SubmitAsync(command, session: null, deadline);
+        var outcome = await host().SubmitAsync(Principal.System, command, session: null, deadline);
         return fault.Kind == FaultKind.AnswerLost ? new CommandOutcome(default, NotSeen) : outcome;
     }
 

@@ -62,7 +62,7 @@ internal static class RegisterMemory
                 Now,
                 session: null,
                 command,
-                new Taken(Now, TopicRoom: 0)
+                clockMs: Now
             );
             if (state.Apply(writer.Written).Result.Status != CommandStatus.Ok)
             {

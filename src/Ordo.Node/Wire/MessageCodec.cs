@@ -63,6 +63,7 @@ public static class MessageCodec
                 m.Flushed.Write(writer);
                 writer.UInt64(m.Hash.Content);
                 writer.UInt64(m.Hash.Chain);
+                m.Capacity.Write(writer);
                 break;
             default:
                 throw DoesNotTravel(message);
@@ -90,7 +91,8 @@ public static class MessageCodec
                 ReadIndex(ref reader),
                 new AgeWord(reader.Signed(), reader.Bool()),
                 Incarnation.Read(ref reader),
-                new StateHash(reader.UInt64(), reader.UInt64())
+                new StateHash(reader.UInt64(), reader.UInt64()),
+                Quotas.Read(ref reader)
             ),
             _ => ReadRaft(kind, ref reader, payload),
         };

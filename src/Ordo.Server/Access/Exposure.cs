@@ -12,7 +12,7 @@ namespace Ordo.Server.Access;
 internal static partial class Exposure
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
     /// Warns of a member that strangers can use; a new cluster does not begin like that, unless it is told to.
@@ -48,10 +48,11 @@ internal static partial class Exposure
     {
         var first = AccessGate.FirstAdmin(token);
         var command = new SetAccessCommand(first.Name, first.Digest, first.Rules, OnlyFirst: true);
+        await Task.WhenAny(host.Running, host.Ended);
         while (
-            token.Length > 0
+            !host.FirstAdminCreated.IsCompleted
             && !host.Ended.IsCompleted
-            && (await host.SubmitAsync(command, session: null, Patience)).Failure is not null
+            && (await host.SubmitAsync(Principal.System, command, session: null, Patience)).Failure is not null
         )
         {
             await Task.WhenAny(host.Ended, Task.Delay(RetryAfter));

@@ -43,7 +43,7 @@ internal sealed partial class EmbeddedMember(
     public TimeSpan CallTimeout { get; private set; } = new OrdoMemberOptions().Timeout;
 
     public Task<CommandOutcome> SubmitAsync(Command command, TimeSpan deadline) =>
-        _host?.SubmitAsync(command, session: null, deadline)
+        _host?.SubmitAsync(Principal.System, command, session: null, deadline)
         ?? Task.FromResult(new CommandOutcome(default, NotStarted));
 
     public Task<ReadOutcome<T>> ReadAsync<T>(Func<OrdoState, T> read, bool local, TimeSpan deadline) =>

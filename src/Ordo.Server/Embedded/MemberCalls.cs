@@ -258,6 +258,8 @@ internal sealed class MemberCalls(IMember member, Func<TimeSpan> timeout, TimePr
             CommandStatus.KeysFull
             or CommandStatus.SequencesFull
             or CommandStatus.TopicsFull
+            or CommandStatus.ConsumersFull
+            or CommandStatus.MessagesFull
             or CommandStatus.RegistersFull => OrdoRefusal.Full,
             CommandStatus.NoMessage => OrdoRefusal.NoMessage,
             CommandStatus.CheckpointOld => OrdoRefusal.CheckpointOld,

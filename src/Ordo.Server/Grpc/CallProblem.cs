@@ -31,13 +31,16 @@ internal readonly record struct CallProblem(Status Status, string Reason)
             _ => new CallProblem(new Status(StatusCode.DeadlineExceeded, failure.Reason), "unknown"),
         };
 
-    /// <summary>Why somebody may not do something.</summary>
+    /// <summary>Converts the reason why a call was not authorized.</summary>
     public static CallProblem Of(in Problem problem) =>
         new(
             new Status(
-                problem.Status == StatusCodes.Status401Unauthorized
-                    ? StatusCode.Unauthenticated
-                    : StatusCode.PermissionDenied,
+                problem.Status switch
+                {
+                    StatusCodes.Status401Unauthorized => StatusCode.Unauthenticated,
+                    StatusCodes.Status403Forbidden => StatusCode.PermissionDenied,
+                    _ => StatusCode.Unavailable,
+                },
                 problem.Detail
             ),
             problem.Code
@@ -87,7 +90,10 @@ internal readonly record struct CallProblem(Status Status, string Reason)
             (CommandStatus.Differs, _) => StatusCode.AlreadyExists,
             (CommandStatus.Exhausted, _) => StatusCode.OutOfRange,
             (_, StatusCodes.Status404NotFound) => StatusCode.NotFound,
-            (_, StatusCodes.Status503ServiceUnavailable) => StatusCode.ResourceExhausted,
+            (_, StatusCodes.Status401Unauthorized) => StatusCode.Unauthenticated,
+            (_, StatusCodes.Status403Forbidden) => StatusCode.PermissionDenied,
+            (_, StatusCodes.Status503ServiceUnavailable or StatusCodes.Status429TooManyRequests) =>
+                StatusCode.ResourceExhausted,
             _ => StatusCode.FailedPrecondition,
         };
 }

@@ -2,6 +2,7 @@ using Grpc.Core;
 using Ordo.Node;
 using Ordo.Node.Hosting;
 using Ordo.Protocol.V1;
+using Ordo.Server.Access;
 using Ordo.Server.Rest;
 using Ordo.State;
 using Member = Ordo.Protocol.V1.Member;
@@ -16,7 +17,8 @@ internal sealed class ClusterFace(MemberHost host, int self, TimeSpan deadline) 
         ServerCallContext context
     )
     {
-        MemberRequests.Permit(Right.Admin, "", context);
+        var caller = Caller.Of(context.GetHttpContext());
+        MemberRequests.ThrowIf(await caller.AuthorizeAsync(Right.Admin, "", deadline));
         int? to = request.To == 0 ? null : (int)request.To;
         if (to is { } named && (await host.ClusterAsync()).Members.All(member => member.Id != named))
         {
@@ -37,7 +39,8 @@ internal sealed class ClusterFace(MemberHost host, int self, TimeSpan deadline) 
         ServerCallContext context
     )
     {
-        MemberRequests.Permit(Right.Admin, "", context);
+        var caller = Caller.Of(context.GetHttpContext());
+        MemberRequests.ThrowIf(await MembersRoute.AuthorizeAsync(caller, deadline));
         var asked = request.ChangeCase switch
         {
             ChangeMembersRequest.ChangeOneofCase.Add => new MembersRoute.Asked(
@@ -55,7 +58,7 @@ internal sealed class ClusterFace(MemberHost host, int self, TimeSpan deadline) 
             ChangeMembersRequest.ChangeOneofCase.Replace => Of(new MemberChange.Replace((int)request.Replace)),
             _ => throw CallProblem.Invalid("The request names no change.").AsException(),
         };
-        var (member, failure) = await asked.CarryOutAsync(host, deadline);
+        var (member, failure) = await asked.CarryOutAsync(host, caller.Principal, deadline);
         return failure is { } failed
             ? throw CallProblem.Of(failed).AsException()
             : new ChangeMembersReply { Member = (uint)member };

@@ -3,6 +3,7 @@ using Ordo.Node;
 using Ordo.Node.Hosting;
 using Ordo.Protocol.V1;
 using Ordo.Server.Access;
+using Ordo.Server.Rest;
 using Ordo.State;
 
 namespace Ordo.Server.Grpc;
@@ -37,10 +38,11 @@ internal sealed class MemberRequests(MemberHost host, TimeSpan deadline)
         var request = session is null
             ? (SessionPlace?)null
             : new SessionPlace(session.SessionId, session.Number, session.LowestAwaited);
-        var (right, name) = Needs.Of(command);
+        var (right, name) = Permissions.Of(command);
         Permit(right, name, context);
         Check(command.Check() ?? request?.Check());
-        var outcome = await host.SubmitAsync(command, request, TimeFor(context));
+        var principal = Caller.Of(context.GetHttpContext()).Principal;
+        var outcome = await host.SubmitAsync(principal, command, request, TimeFor(context));
         ThrowIf(outcome.Failure);
         return outcome.Result.Status == CommandStatus.Ok
             ? outcome.Result
@@ -60,15 +62,26 @@ internal sealed class MemberRequests(MemberHost host, TimeSpan deadline)
         Permit(Right.Read, name, context);
         Check(wrong);
         Check(Enum.IsDefined(level) ? null : $"level is {(int)level}; allowed: 0 (linearizable) and 1 (local).");
-        var outcome = await host.ReadAsync(read, level == ReadLevel.Local, TimeFor(context));
+        var caller = Caller.Of(context.GetHttpContext());
+        var (outcome, denial) = await caller.ReadAsync(
+            Right.Read,
+            name,
+            read,
+            level == ReadLevel.Local,
+            TimeFor(context)
+        );
+        ThrowIf(denial);
         ThrowIf(outcome.Failure);
         return outcome.Value!;
     }
 
     /// <summary>Ends a call whose caller may not do it.</summary>
-    public static void Permit(Right right, string name, ServerCallContext context)
+    public static void Permit(Right right, string name, ServerCallContext context) =>
+        ThrowIf(Caller.Of(context.GetHttpContext()).Check(right, name));
+
+    public static void ThrowIf(Problem? denial)
     {
-        if (AccessGate.Refuse(context.GetHttpContext(), right, name) is { } problem)
+        if (denial is { } problem)
         {
             throw CallProblem.Of(problem).AsException();
         }

@@ -14,12 +14,7 @@ namespace Ordo.Server.Grpc;
 /// </summary>
 /// <remarks>What is answered while a frame of answers is under way travels in the next one.</remarks>
 #pragma warning disable CA1001 // The semaphores hold nothing to give back, and answers may come when the stream has ended.
-internal sealed class NextStream(
-    MemberHost host,
-    AccessGate.Caller caller,
-    TimeSpan deadline,
-    CancellationToken stopping
-)
+internal sealed class NextStream(MemberHost host, Caller caller, TimeSpan deadline, CancellationToken stopping)
 #pragma warning restore CA1001
 {
     internal const int MaxFrameItems = SessionPlace.Window; // No number of a session may run further ahead.
@@ -138,12 +133,12 @@ internal sealed class NextStream(
             _waiting++;
         }
 
-        var (right, name) = Needs.Of(command);
-        if (caller.Refuse(right, name) is { } problem)
+        var (right, name) = Permissions.Of(command);
+        if (caller.Check(right, name) is { } problem)
         {
             waiting.End(CallProblem.Of(problem));
         }
-        else if (host.TrySubmit(waiting, command, session, deadline, TraceOf(item)) is { } error)
+        else if (host.TrySubmit(waiting, caller.Principal, command, session, deadline, TraceOf(item)) is { } error)
         {
             waiting.End(CallProblem.Invalid(error));
         }

@@ -20,7 +20,7 @@ internal sealed class SequencesFace(MemberRequests requests, TimeSpan deadline, 
         IServerStreamWriter<NextReplyFrame> responseStream,
         ServerCallContext context
     ) =>
-        new NextStream(requests.Host, AccessGate.CallerOf(context.GetHttpContext()), deadline, stopping).RunAsync(
+        new NextStream(requests.Host, Caller.Of(context.GetHttpContext()), deadline, stopping).RunAsync(
             requestStream,
             responseStream,
             context.GetHttpContext().Request.BodyReader,

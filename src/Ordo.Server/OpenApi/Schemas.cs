@@ -243,7 +243,13 @@ internal static class Schemas
 
     /// <summary>Rights by the beginnings of names; the hash is that of a token.</summary>
     public static OpenApiSchema UserBody =>
-        Body(("tokenSha256", Text), ("read", ListOf(Text)), ("take", ListOf(Text)), ("admin", ListOf(Text)));
+        Body(
+            ("tokenSha256", Text),
+            ("read", ListOf(Text)),
+            ("take", ListOf(Text)),
+            ("admin", ListOf(Text)),
+            ("quotaPercent", Number(1, 100))
+        );
 
     public static OpenApiSchema User =>
         Object(
@@ -251,10 +257,23 @@ internal static class Schemas
             ("hasToken", new OpenApiSchema { Type = JsonSchemaType.Boolean }),
             ("read", ListOf(Text)),
             ("take", ListOf(Text)),
-            ("admin", ListOf(Text))
+            ("admin", ListOf(Text)),
+            ("quotaPercent", Number(1, 100))
         );
 
     public static OpenApiSchema Users => Object(("users", ListOf(User)));
+
+    public static OpenApiSchema Quotas => Object(("quotas", ListOf(Quota)));
+
+    public static OpenApiSchema Quota =>
+        Object(
+            ("user", Nullable(JsonSchemaType.String)),
+            ("resource", Text),
+            ("count", Id),
+            ("maxCount", Id),
+            ("bytes", Id),
+            ("maxBytes", Id)
+        );
 
     public static OpenApiSchema Leader => Object(("leader", Number(1, 255)));
 

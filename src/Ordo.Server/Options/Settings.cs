@@ -291,6 +291,15 @@ internal static class Settings
             o => o.TopicRoom,
             (o, value) => o.TopicRoom = value
         ),
+        Setting.Number(
+            "quotas:memoryBytes",
+            0,
+            1024L * 1024 * 1024 * 1024,
+            "bytes",
+            "The heap size from which the quotas are derived. 0 means the heap limit of the process.",
+            o => o.MemoryBytes,
+            (o, value) => o.MemoryBytes = value
+        ),
         TlsCertificate,
         TlsKey,
         TlsAuthority,

@@ -13,7 +13,7 @@ namespace Ordo.Server.Rest;
 internal sealed class AccessRoutes(MemberFace face)
 {
     private const string Allowed =
-        """The body is like {"tokenSha256":"64 hexadecimal digits","read":["prefix"],"take":[],"admin":[]}, each optional; an empty prefix stands for everything.""";
+        """The body is like {"tokenSha256":"64 hexadecimal digits","read":["prefix"],"take":[],"admin":[],"quotaPercent":25}, each optional; an empty prefix stands for everything.""";
 
     private static readonly string[] Names = ["tokenSha256", "read", "take", "admin"];
 
@@ -82,16 +82,12 @@ internal sealed class AccessRoutes(MemberFace face)
 
     private async Task SetAsync(HttpContext context)
     {
-        if (
-            await face.SubmitAsync<SetAccessCommand>(context, (string)context.Request.RouteValues["name"]!, TryRead)
-                is not null
-            && await face.ReadOnAsync(context, state => state.Access.Users) is { } users
-        )
+        var name = (string)context.Request.RouteValues["name"]!;
+        if (await face.SubmitAsync<SetAccessCommand>(context, name, TryRead) is not null)
         {
-            var set = users.FirstOrDefault(user => user.Name == (string)context.Request.RouteValues["name"]!);
-            Json.Write(context.Response, writer =>
-                Write(writer, set ?? new AccessUser((string)context.Request.RouteValues["name"]!, default, []))
-            );
+            // This is not an authorized read, because an admin may just have replaced the token of this request.
+            var user = face.Host.Users.FirstOrDefault(user => user.Name == name) ?? new AccessUser(name, default, []);
+            Json.Write(context.Response, writer => Write(writer, user));
         }
     }
 
@@ -132,6 +128,10 @@ internal sealed class AccessRoutes(MemberFace face)
                             .Select(prefix => new AccessRule((Right)place, prefix.GetString()!))
                     );
                 }
+                else if (member.Name == "quotaPercent" && member.Value.GetInt32() is > 0 and var percent)
+                {
+                    command = command with { QuotaPercent = percent };
+                }
                 else
                 {
                     return false;
@@ -162,5 +162,7 @@ internal sealed class AccessRoutes(MemberFace face)
 
             writer.WriteEndArray();
         }
+
+        writer.WriteNumber("quotaPercent", user.EffectiveQuotaPercent);
     }
 }

@@ -114,7 +114,13 @@ internal sealed class CheckpointRoutes(MemberFace face)
             return;
         }
 
-        var upload = new CheckpointUpload(face.Host, name, face.Deadline);
+        if (RequestMemory.Reserve(context, TopicRules.MaxPartBytes) is { } busy)
+        {
+            busy.Write(context.Response);
+            return;
+        }
+
+        var upload = new CheckpointUpload(face.Host, Caller.Of(context).Principal, name, face.Deadline);
         var outcome = await upload.AddAsync(default); // Good as long as nothing went wrong; an empty checkpoint is one too.
         if (await RequestBody.ReadPiecesAsync(context.Request, TopicRules.MaxCheckpointBytes, AddAsync) is { } refusal)
         {

@@ -1,4 +1,6 @@
 using Microsoft.AspNetCore.Http;
+using Ordo.Node.Hosting;
+using Ordo.Server.Access;
 using Ordo.State;
 
 namespace Ordo.Server.Rest;
@@ -9,6 +11,8 @@ internal static class CommandProblem
     public static Problem Of(in CommandResult result, Command command) =>
         result.Status switch
         {
+            CommandStatus.Unauthenticated => Caller.Unauthenticated,
+            CommandStatus.Forbidden => Forbidden(command),
             CommandStatus.NotFound when command is TopicCommand topic => UnknownTopic(topic.Topic),
             CommandStatus.NotFound when command is SetAccessCommand set => new(
                 StatusCodes.Status404NotFound,
@@ -72,14 +76,8 @@ internal static class CommandProblem
                 "number-reused",
                 "The session used this request number for another request. Repeat that request as it was, or count on."
             ),
-            CommandStatus.KeysFull => Problem.NotDone(
-                "keys-full",
-                "The table of keys is full. Retry when keys have expired, or without a key."
-            ),
-            CommandStatus.SequencesFull => Problem.NotDone(
-                "sequences-full",
-                "There is no room for another sequence. Remove one first."
-            ),
+            CommandStatus.KeysFull => QuotaExceeded(result, "keys-full", Resource.Keys),
+            CommandStatus.SequencesFull => QuotaExceeded(result, "sequences-full", Resource.Sequences),
             CommandStatus.SessionUnknown when command is CloseSessionCommand close => new(
                 StatusCodes.Status404NotFound,
                 "session-unknown",
@@ -87,7 +85,7 @@ internal static class CommandProblem
             ),
             CommandStatus.SessionUnknown => Conflict(
                 "session-unknown",
-                "There is no such session: it was closed, or idle for 24 hours. Open another one."
+                "The session does not exist: it was closed, was idle for 24 hours, or belongs to another user. Open a new one."
             ),
             CommandStatus.SessionWindow => Conflict(
                 "session-window",
@@ -97,22 +95,15 @@ internal static class CommandProblem
                 "answer-dropped",
                 "The client said before that it no longer waits for this request number, so its answer is gone."
             ),
-            CommandStatus.SessionsFull => Problem.NotDone(
-                "sessions-full",
-                "There is no room for another session. Close one, or retry when idle ones have ended."
-            ),
-            CommandStatus.AnswersFull => Problem.NotDone(
-                "answers-full",
-                "There is no room for another answer. Retry when clients have raised their lowest awaited numbers."
-            ),
+            CommandStatus.SessionsFull => QuotaExceeded(result, "sessions-full", Resource.Sessions),
+            CommandStatus.AnswersFull => QuotaExceeded(result, "answers-full", Resource.Responses),
             CommandStatus.LevelTooLow => Problem.NotDone(
                 "not-done",
                 "The cluster does not know such requests yet. Retry after a moment."
             ),
-            CommandStatus.TopicsFull => Problem.NotDone(
-                "topics-full",
-                "There is no room left for topics, and no message that may go. Give a topic limits, remove one, or raise topics:maxBytes."
-            ),
+            CommandStatus.TopicsFull => QuotaExceeded(result, "topics-full", Resource.Topics),
+            CommandStatus.ConsumersFull => QuotaExceeded(result, "topics-full", Resource.Consumers),
+            CommandStatus.MessagesFull => QuotaExceeded(result, "topics-full", Resource.Messages),
             CommandStatus.NoMessage when command is MoveReaderCommand move => new(
                 StatusCodes.Status404NotFound,
                 "unknown-reader",
@@ -164,10 +155,7 @@ internal static class CommandProblem
                 "registers-full",
                 $"There is no room for a line for each number up to there. See that it is not mistyped; then archive what the register has: 'ordo seq register {name} --archive FILE'."
             ),
-            CommandStatus.RegistersFull => Problem.NotDone(
-                "registers-full",
-                $"The registers of all sequences hold {StateLimits.Standard.MaxNumbers} numbers together, which is all they can. Archive a large one: 'ordo seq register NAME --archive FILE'."
-            ),
+            CommandStatus.RegistersFull => QuotaExceeded(result, "registers-full", Resource.Registers),
             CommandStatus.NumberVoid when command is VoidNumberCommand => Conflict(
                 "void",
                 $"{result.Form!.TextOf(result.First)} is void already, since {UnixTime.ToUtc(result.KeyExpiresMs):yyyy-MM-dd}."
@@ -223,6 +211,26 @@ internal static class CommandProblem
             _ => throw new InvalidOperationException($"No problem belongs to {result.Status}."),
         };
 
+    private static Problem Forbidden(Command command)
+    {
+        var (right, name) = Permissions.Of(command);
+        var isDeclaration = command is CreateSequenceCommand or CreateRegisterCommand or SetTopicCommand;
+        return Caller.Forbidden("The user", isDeclaration ? Right.Admin : right, name);
+    }
+
+    /// <summary>A user's quota gives 429, so that a load balancer does not take the member for unhealthy.</summary>
+    private static Problem QuotaExceeded(in CommandResult result, string code, Resource resource)
+    {
+        var quota = $"quota for {resource.ToString().ToLowerInvariant()} is exhausted. {QuotaAdvice.For(resource)}";
+        return result.IsUserQuota
+            ? new Problem(
+                StatusCodes.Status429TooManyRequests,
+                code,
+                $"This user's {quota} An admin can raise the user's share with 'ordo access grant --quota'."
+            )
+            : Problem.NotDone(code, $"The cluster's {quota} See 'ordo cluster quotas'.");
+    }
+
     private static string Given(in CommandResult result) =>
         result.Form is not { } form ? "a number that is"
         : result.Last == result.First ? $"{form.TextOf(result.First)}, which is"
@@ -258,17 +266,7 @@ internal static class CommandProblem
 
     private static string Ids(long count) => count == 1 ? "1 id" : $"{count} ids";
 
-    private static string NameIn(Command command) =>
-        command switch
-        {
-            NextCommand next => next.Name,
-            CreateSequenceCommand create => create.Name,
-            RemoveSequenceCommand remove => remove.Name,
-            SetKeyRetentionCommand set => set.Name,
-            RegisterCommand register => register.Name,
-            ReleaseCommand release => release.Name,
-            _ => "",
-        };
+    private static string NameIn(Command command) => Permissions.Of(command).Name;
 
     private static Problem Conflict(string code, string detail) => new(StatusCodes.Status409Conflict, code, detail);
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using Microsoft.AspNetCore.Http;
 using Ordo.Node;
 using Ordo.Node.Hosting;
+using Ordo.Server.Access;
 using Ordo.State;
 
 namespace Ordo.Server.Rest;
@@ -22,7 +23,11 @@ internal sealed class MemberFace(MemberHost host, TimeSpan deadline, int maxBody
 
     /// <summary>Has a command ordered; null when there is no good result, and then the problem is written.</summary>
     public async Task<CommandResult?> SubmitAsync(HttpContext context, Command command, SessionPlace? session) =>
-        await ResultOfAsync(context, command, await Host.SubmitAsync(command, session, Deadline));
+        await ResultOfAsync(
+            context,
+            command,
+            await Host.SubmitAsync(Caller.Of(context).Principal, command, session, Deadline)
+        );
 
     /// <summary>The same with the command that the JSON of the request says.</summary>
     public async Task<CommandResult?> SubmitAsync<T>(HttpContext context, string name, BodyReader<T> tryRead)
@@ -108,7 +113,11 @@ internal sealed class MemberFace(MemberHost host, TimeSpan deadline, int maxBody
             return null;
         }
 
-        var value = ValueOf(context, await Host.ReadAsync(read, local: level == "local", Deadline));
+        var need = Need.Of(context);
+        var name = need.NameIn(context.Request);
+        var (outcome, denial) = await Caller.Of(context).ReadAsync(need.Right, name, read, level == "local", Deadline);
+        denial?.Write(context.Response);
+        var value = ValueOf(context, outcome);
         if (value is not null)
         {
             context.Response.Headers[ReadHeader] = level ?? "linearizable";
@@ -137,9 +146,11 @@ internal sealed class MemberFace(MemberHost host, TimeSpan deadline, int maxBody
     {
         // This member's own state is never older than what it read first, at whichever level.
         var outcome = await Host.ReadAsync(read, local: true, Deadline);
-        if (outcome.Failure is not null)
+        var name = Need.Of(context).NameIn(context.Request);
+        if (outcome.Failure is not null || Caller.Of(context).Check(Right.Read, name) is not null)
         {
-            context.Abort(); // The status has left.
+            context.Abort(); // The status may already have been sent.
+            return null;
         }
 
         return outcome.Value;

@@ -4,7 +4,9 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Ordo.Node;
 using Ordo.Node.Hosting;
+using Ordo.Server.Access;
 using Ordo.Server.OpenApi;
+using Ordo.State;
 
 namespace Ordo.Server.Rest;
 
@@ -33,6 +35,14 @@ internal sealed class MembersRoute(MemberFace face)
                 Describe.Refuses(400, 409, 413, 415, 503, 504)
             );
 
+    /// <summary>Authorizes a membership change against the current users, before this member dials an address.</summary>
+    /// <remarks>
+    /// The leader checks the principal again when it proposes the change. That check is enough where this member knows
+    /// no users, and there the client gets the precise reason if no quorum exists.
+    /// </remarks>
+    public static async Task<Problem?> AuthorizeAsync(Caller caller, TimeSpan deadline) =>
+        caller.User is null ? caller.Check(Right.Admin, "") : await caller.AuthorizeAsync(Right.Admin, "", deadline);
+
     private async Task AnswerAsync(HttpContext context)
     {
         var (json, refusal) = await RequestBody.ReadJsonAsync(context.Request, face.MaxBodyBytes);
@@ -51,7 +61,14 @@ internal sealed class MembersRoute(MemberFace face)
             return;
         }
 
-        var (member, failure) = await asked.CarryOutAsync(face.Host, face.Deadline);
+        var caller = Caller.Of(context);
+        if (await AuthorizeAsync(caller, face.Deadline) is { } denial)
+        {
+            denial.Write(context.Response);
+            return;
+        }
+
+        var (member, failure) = await asked.CarryOutAsync(face.Host, caller.Principal, face.Deadline);
         if (failure is { } failed)
         {
             MemberFace.Of(failed).Write(context.Response);
@@ -98,9 +115,13 @@ internal sealed class MembersRoute(MemberFace face)
             Add is null ? Change is not null && !IsLearner : Change is null && MemberAddress.TryParse(Add) is not null;
 
         /// <summary>Gives the member that is meant, or why nothing changed.</summary>
-        public async Task<(int Member, Failure? Failure)> CarryOutAsync(MemberHost host, TimeSpan deadline) =>
+        public async Task<(int Member, Failure? Failure)> CarryOutAsync(
+            MemberHost host,
+            Principal principal,
+            TimeSpan deadline
+        ) =>
             Add is { } address
-                ? await host.AddAsync(address, IsLearner, deadline)
-                : (Change!.Member, await host.ChangeAsync(Change, deadline));
+                ? await host.AddAsync(principal, address, IsLearner, deadline)
+                : (Change!.Member, await host.ChangeAsync(principal, Change, deadline));
     }
 }

@@ -60,7 +60,7 @@ internal sealed class MessageEvents(MemberFace face, TimeProvider time, Cancella
 
             if (
                 (await next).Value is not { } page
-                || AccessGate.Refuse(context, Right.Read, reader.Topic) is not null
+                || Caller.Of(context).Check(Right.Read, reader.Topic) is not null
                 || !Write(context.Response.BodyWriter, page)
             )
             {

@@ -277,9 +277,9 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
     /// <summary>A long poll can outlast the permission that admitted it, so the permission is checked again.</summary>
     private static void WriteIfStillPermitted(HttpContext context, string name, TopicPage page)
     {
-        if (AccessGate.Refuse(context, Right.Read, name) is { } denied)
+        if (Caller.Of(context).Check(Right.Read, name) is { } denied)
         {
-            AccessGate.WriteDenial(context.Response, isGrpc: false, denied);
+            denied.Write(context.Response);
             return;
         }
 

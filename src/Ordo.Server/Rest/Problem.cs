@@ -26,9 +26,14 @@ internal readonly record struct Problem(int Status, string Code, string Detail)
     public void Write(HttpResponse response, Action<Utf8JsonWriter>? more = null)
     {
         response.StatusCode = Status;
-        if (Status == StatusCodes.Status503ServiceUnavailable)
+        if (Status is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status429TooManyRequests)
         {
             response.Headers.RetryAfter = RetryAfterSeconds;
+        }
+
+        if (Status == StatusCodes.Status401Unauthorized)
+        {
+            response.Headers.WWWAuthenticate = "Bearer";
         }
 
         var problem = this;

@@ -33,13 +33,13 @@ internal static class RequestBody
             return default;
         }
 
-        var (length, body) = await ReadAsync(request, maxBytes);
-        if (length > maxBytes)
+        var (body, problem) = await ReadAsync(request, maxBytes);
+        if (problem is not null)
         {
-            return (default, TooLarge(maxBytes));
+            return (default, problem);
         }
 
-        return length == 0 || TakesAsJson(request, body)
+        return body.IsEmpty || TakesAsJson(request, body)
             ? (body, null)
             : (default, WrongType("This request takes JSON: give it Content-Type application/json."));
     }
@@ -55,8 +55,7 @@ internal static class RequestBody
             return default;
         }
 
-        var (length, body) = await ReadAsync(request, maxBytes);
-        return length > maxBytes ? (default, TooLarge(maxBytes)) : (body, null);
+        return await ReadAsync(request, maxBytes);
     }
 
     /// <summary>
@@ -103,15 +102,15 @@ internal static class RequestBody
 
     private static async ValueTask<Problem?> RefuseContentAsync(HttpRequest request, int maxBytes)
     {
-        var (length, body) = await ReadAsync(request, maxBytes);
-        if (length == 0 || (TakesAsJson(request, body) && IsEmptyObject(body)))
+        var (body, problem) = await ReadAsync(request, maxBytes);
+        if (problem is not null)
         {
-            return null;
+            return problem;
         }
 
-        if (length > maxBytes)
+        if (body.IsEmpty || (TakesAsJson(request, body) && IsEmptyObject(body)))
         {
-            return TooLarge(maxBytes);
+            return null;
         }
 
         return request.HasJsonContentType() ? Problem.Invalid(TakesNone) : WrongType(TakesNone);
@@ -121,29 +120,42 @@ internal static class RequestBody
     /// <remarks>
     /// One that breaks the rules of HTTP or stops in the middle is left to Kestrel, whose connection cannot go on.
     /// </remarks>
-    private static async ValueTask<(long Length, ReadOnlySequence<byte> Body)> ReadAsync(
+    private static async ValueTask<(ReadOnlySequence<byte> Body, Problem? Problem)> ReadAsync(
         HttpRequest request,
         int maxBytes
     )
     {
         if (request.ContentLength > maxBytes)
         {
-            return (request.ContentLength.Value, default);
+            return (default, TooLarge(maxBytes));
         }
 
-        while (true)
+        var isReserved = false;
+        while (await ReadSomeAsync(request) is { } read)
         {
-            if (await ReadSomeAsync(request) is not { } read)
+            request.BodyReader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+            if (read.Buffer.Length > maxBytes)
             {
-                return (maxBytes + 1L, default);
+                break;
             }
 
-            request.BodyReader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
-            if (read.IsCompleted || read.Buffer.Length > maxBytes)
+            if (!isReserved && (request.ContentLength ?? read.Buffer.Length) > RequestMemory.SmallBodyBytes)
             {
-                return (read.Buffer.Length, read.Buffer);
+                if (RequestMemory.Reserve(request.HttpContext, request.ContentLength ?? maxBytes) is { } busy)
+                {
+                    return (default, busy);
+                }
+
+                isReserved = true;
+            }
+
+            if (read.IsCompleted)
+            {
+                return (read.Buffer, null);
             }
         }
+
+        return (default, TooLarge(maxBytes));
     }
 
     /// <summary>What has come of the body; null when Kestrel finds it longer than its own limit.</summary>

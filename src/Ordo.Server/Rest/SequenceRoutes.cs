@@ -2,6 +2,7 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Ordo.Server.Access;
 using Ordo.Server.OpenApi;
 using Ordo.State;
 
@@ -58,6 +59,7 @@ internal sealed class SequenceRoutes(MemberFace face)
             );
         routes
             .MapPut("/v1/sequences/{name}", CreateAsync)
+            .NeedsRight(Right.Take)
             .As(
                 CreateAsync,
                 "sequences",

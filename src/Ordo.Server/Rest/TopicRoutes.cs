@@ -61,6 +61,7 @@ internal sealed class TopicRoutes(MemberFace face)
     {
         routes
             .MapPut("/v1/topics/{name}", CreateAsync)
+            .NeedsRight(Right.Take)
             .As(
                 CreateAsync,
                 "topics",

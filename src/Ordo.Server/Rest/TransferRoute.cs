@@ -1,7 +1,9 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Ordo.Server.Access;
 using Ordo.Server.OpenApi;
+using Ordo.State;
 
 namespace Ordo.Server.Rest;
 
@@ -57,6 +59,7 @@ internal sealed class TransferRoute(MemberFace face)
                     ? (Problem?)null
                     : Problem.Invalid($"There is no member {to}; the cluster has {string.Join(", ", members)}.")
             );
+        problem ??= await Caller.Of(context).AuthorizeAsync(Right.Admin, "", face.Deadline);
         var leader = problem is null ? await face.Host.TransferLeaderAsync((int?)to) : null;
         if ((problem ?? ProblemOf((int?)to, face.Host.Id, leader)) is { } told)
         {

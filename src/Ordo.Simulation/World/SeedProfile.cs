@@ -1,6 +1,7 @@
 using Ordo.Machine;
 using Ordo.Node;
 using Ordo.Ordering.Raft;
+using Ordo.State;
 using Ordo.Storage;
 
 namespace Ordo.Simulation;
@@ -156,7 +157,7 @@ internal sealed record SeedProfile
             SnapshotEveryBytes = SnapshotEveryBytes,
             KeepEntries = KeepEntries,
             MaxPendingCommands = MaxPendingCommands,
-            TopicRoom = TopicRoom,
+            Capacity = Quotas.Default with { TopicBytes = TopicRoom },
             MaxForwardBytes = Math.Max(MaxAppendBytes, LargestCommandBytes),
             Raft = new RaftOptions
             {

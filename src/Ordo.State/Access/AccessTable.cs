@@ -5,46 +5,88 @@ using Ordo.Machine;
 
 namespace Ordo.State;
 
-/// <summary>Who may do what. While nobody is in it, everybody may do everything.</summary>
+/// <summary>The users and their permissions. While there are no users, every client may do everything.</summary>
 public sealed class AccessTable : IStateFeature
 {
     private const int MaxUsers = 1000;
 
     private readonly ContentHash _content;
+    private readonly SessionTable _sessions;
+    private readonly Revocations _revocations;
+    private readonly Dictionary<Principal, AccessUser> _byPrincipal = [];
 
-    internal AccessTable(ContentHash content) => _content = content;
+    internal AccessTable(ContentHash content, SessionTable sessions)
+    {
+        _content = content;
+        _sessions = sessions;
+        _revocations = new Revocations(content);
+    }
 
-    /// <summary>By name. Each change makes a new list, so that other threads may keep one.</summary>
+    /// <summary>The users, sorted by name. Each change creates a new list, so other threads may keep one.</summary>
     public IReadOnlyList<AccessUser> Users { get; private set; } = [];
+
+    /// <summary>Returns whether a principal has a permission on a name now.</summary>
+    /// <param name="name">A sequence or topic. If it is empty, the permission is needed on all names.</param>
+    public bool Allows(Principal principal, Right right, string name) =>
+        TryResolve(principal, out var user) && (user is null || user.May(right, name));
+
+    /// <summary>Finds the user that a principal stands for. Returns false if its credential is not valid now.</summary>
+    /// <param name="user">Null for the system, and for every client of a cluster without users.</param>
+    internal bool TryResolve(Principal principal, out AccessUser? user)
+    {
+        user = null;
+        return principal.Kind switch
+        {
+            PrincipalKind.System => true,
+            PrincipalKind.Anonymous => Users.Count == 0,
+            _ => _byPrincipal.TryGetValue(principal, out user),
+        };
+    }
 
     CommandResult IStateFeature.Execute(in CommandView command, Moment now)
     {
         var fields = command.Fields;
-        var asked = SetAccessCommand.Read(command.Kind, ref fields);
-        if (asked.OnlyFirst && Users.Count > 0)
+        var request = SetAccessCommand.Read(command.Kind, ref fields);
+        if (request.OnlyFirst && Users.Count > 0)
         {
             return CommandResult.Of(CommandStatus.Ok) with { Existed = true };
         }
 
-        var before = Users.FirstOrDefault(user => user.Name == asked.Name);
-        var others = Users.Where(user => user != before).ToList();
-        if (asked.Rules.Count == 0 && before is null)
+        var existing = Users.FirstOrDefault(user => user.Name == request.Name);
+        var isRevocation = request.Rules.Count == 0;
+        if (isRevocation && existing is null)
         {
             return CommandResult.Of(CommandStatus.NotFound);
         }
 
-        var user = asked.User with
+        var users = Users.Where(user => user != existing).ToList();
+        if (!isRevocation)
         {
-            Digest = asked.Digest.IsEmpty && before is not null ? before.Digest : asked.Digest,
-        };
-        List<AccessUser> after = asked.Rules.Count == 0 ? others : [.. others, user];
-        if (after.Count > MaxUsers || !after.Exists(one => one.IsAdmin))
-        {
-            return CommandResult.Of(after.Count > MaxUsers ? CommandStatus.AccessFull : CommandStatus.NoAdmin);
+            users.Add(Grant(request, existing, now.Position));
         }
 
-        Put(after);
-        return CommandResult.Of(CommandStatus.Ok) with { Existed = before is not null };
+        if (users.Count > MaxUsers)
+        {
+            return CommandResult.Of(CommandStatus.AccessFull);
+        }
+
+        if (!users.Exists(user => user.IsAdmin))
+        {
+            return CommandResult.Of(CommandStatus.NoAdmin);
+        }
+
+        if (isRevocation)
+        {
+            _sessions.EndAllOf(existing!.Id);
+            _revocations.Add(existing.Name, command.Head.ClockMs.GetValueOrDefault());
+        }
+        else if (Users.Count == 0)
+        {
+            _sessions.EndAllOf(owner: 0); // Anonymous clients lose their access with the first user.
+        }
+
+        Put(users);
+        return CommandResult.Of(CommandStatus.Ok) with { Existed = existing is not null };
     }
 
     void IStateFeature.Sweep(long timeMs) { }
@@ -57,20 +99,48 @@ public sealed class AccessTable : IStateFeature
 
     void IStateFeature.Capture(ICollection<IImagePart> parts)
     {
-        if (Users.Count > 0)
-        {
-            parts.Add(new Image(Users));
-        }
+        parts.Add(new Image(Users));
+        parts.Add(_revocations.Capture());
     }
 
-    bool? IStateFeature.TryLoad(RecordKind kind, ref ByteReader fields, ReadOnlySpan<byte> record, Moment now)
-    {
-        if (kind != RecordKind.Access)
+    bool? IStateFeature.TryLoad(RecordKind kind, ref ByteReader fields, ReadOnlySpan<byte> record, Moment now) =>
+        kind switch
         {
-            return null;
+            RecordKind.Access => TryLoadUser(ref fields),
+            RecordKind.Revocation => _revocations.TryLoad(ref fields),
+            _ => null,
+        };
+
+    /// <summary>Returns the user that a grant creates or updates. A new token gets a new ID.</summary>
+    private AccessUser Grant(SetAccessCommand request, AccessUser? existing, ulong position)
+    {
+        var user = existing
+            ?? request.User with
+            {
+                Id = position,
+                TokenId = position,
+                CertificatesAfterMs = _revocations.LastTimeMsOf(request.Name),
+            };
+        if (!request.Digest.IsEmpty && !request.Digest.Span.SequenceEqual(user.Digest.Span))
+        {
+            user = user with { Digest = request.Digest, TokenId = position };
         }
 
-        var user = AccessUser.Read(ref fields);
+        return user with
+        {
+            Rules = request.Rules,
+            QuotaPercent = request.QuotaPercent,
+        };
+    }
+
+    private bool TryLoadUser(ref ByteReader fields)
+    {
+        var user = AccessUser.Read(ref fields) with
+        {
+            Id = fields.Var(),
+            TokenId = fields.Var(),
+            CertificatesAfterMs = (long)fields.Var(),
+        };
         if (fields.Failed || (Users.Count > 0 && string.CompareOrdinal(Users[^1].Name, user.Name) >= 0))
         {
             return false;
@@ -88,9 +158,12 @@ public sealed class AccessTable : IStateFeature
         }
 
         Users = [.. users.OrderBy(user => user.Name, StringComparer.Ordinal)];
+        _byPrincipal.Clear();
         foreach (var user in Users)
         {
             _content.Add(new Row(user));
+            _byPrincipal[user.TokenPrincipal] = user;
+            _byPrincipal[user.CertificatePrincipal] = user;
         }
     }
 
@@ -100,6 +173,9 @@ public sealed class AccessTable : IStateFeature
         {
             writer.Byte((byte)RecordKind.Access);
             User.WriteTo(writer);
+            writer.Var(User.Id);
+            writer.Var(User.TokenId);
+            writer.Var((ulong)User.CertificatesAfterMs);
         }
     }
 

@@ -32,14 +32,56 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> Digest, IReadO
 {
     public const int DigestBytes = 32;
 
+    /// <summary>The share of each quota that a user gets by default, unless the user is a cluster admin.</summary>
+    public const int DefaultQuotaPercent = 25;
+
     private const int MaxRules = 100;
 
+    /// <summary>The share of each quota that the user may use, from 1 to 100, or 0 for the default.</summary>
+    public int QuotaPercent { get; init; }
+
+    /// <summary>The log position at which the user was created. The user's records name it as their owner.</summary>
+    public ulong Id { get; init; }
+
+    /// <summary>The log position at which the current token was set.</summary>
+    public ulong TokenId { get; init; }
+
+    /// <summary>
+    /// When an earlier user with this name was revoked, in Unix milliseconds, or 0. Only certificates whose validity
+    /// begins after this time identify this user.
+    /// </summary>
+    public long CertificatesAfterMs { get; init; }
+
+    public Principal TokenPrincipal => new(PrincipalKind.Token, TokenId);
+
+    public Principal CertificatePrincipal => new(PrincipalKind.Certificate, Id);
+
+    /// <summary>Whether the user has the admin permission on all names, and so administers the cluster.</summary>
     public bool IsAdmin => May(Right.Admin, "");
 
-    /// <summary>Whether the right is there on a name; on what has no name, it must be there on everything.</summary>
-    public bool May(Right right, string name) =>
-        right == Right.None
-        || Rules.Any(rule => rule.Right >= right && name.StartsWith(rule.Prefix, StringComparison.Ordinal));
+    /// <summary>The share of each quota that the user may use, with the default applied.</summary>
+    public int EffectiveQuotaPercent
+    {
+        get
+        {
+            var defaultPercent = IsAdmin ? 100 : DefaultQuotaPercent;
+            return QuotaPercent > 0 ? QuotaPercent : defaultPercent;
+        }
+    }
+
+    /// <summary>Returns whether the user has a permission on a name. An empty name stands for all names.</summary>
+    public bool May(Right right, ReadOnlySpan<char> name)
+    {
+        for (var i = 0; i < Rules.Count; i++)
+        {
+            if (Rules[i].Right >= right && name.StartsWith(Rules[i].Prefix, StringComparison.Ordinal))
+            {
+                return true;
+            }
+        }
+
+        return right == Right.None;
+    }
 
     /// <summary>One line that says what is wrong, or null.</summary>
     internal string? Check() =>
@@ -50,6 +92,7 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> Digest, IReadO
                 : $"The hash of a token has {DigestBytes} bytes, not {Digest.Length}."
         )
         ?? (Rules.Count <= MaxRules ? null : $"A user has at most {MaxRules} rights, not {Rules.Count}.")
+        ?? (QuotaPercent is >= 0 and <= 100 ? null : $"A user's quota must be 1 to 100 percent, not {QuotaPercent}.")
         ?? Rules
             .Select(rule =>
                 rule.Right is Right.None or > Right.Admin ? "A right is read, take or admin."
@@ -68,6 +111,8 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> Digest, IReadO
             writer.Byte((byte)rule.Right);
             writer.Text(rule.Prefix);
         }
+
+        writer.Byte((byte)QuotaPercent);
     }
 
     internal static AccessUser Read(scoped ref ByteReader reader)
@@ -79,7 +124,7 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> Digest, IReadO
             rules[place] = new AccessRule((Right)reader.Byte(), reader.Text());
         }
 
-        var user = new AccessUser(name, digest, rules);
+        var user = new AccessUser(name, digest, rules) { QuotaPercent = reader.Byte() };
         if (!reader.Failed && user.Check() is not null)
         {
             reader.Fail();
@@ -103,7 +148,10 @@ public sealed record SetAccessCommand(
     bool OnlyFirst = false
 ) : Command
 {
-    internal AccessUser User => new(Name, Digest, Rules);
+    /// <inheritdoc cref="AccessUser.QuotaPercent"/>
+    public int QuotaPercent { get; init; }
+
+    internal AccessUser User => new(Name, Digest, Rules) { QuotaPercent = QuotaPercent };
 
     internal override CommandKind Kind => CommandKind.SetAccess;
 
@@ -123,6 +171,9 @@ public sealed record SetAccessCommand(
         }
 
         var user = AccessUser.Read(ref reader);
-        return new SetAccessCommand(user.Name, user.Digest, user.Rules, reader.Bool());
+        return new SetAccessCommand(user.Name, user.Digest, user.Rules, reader.Bool())
+        {
+            QuotaPercent = user.QuotaPercent,
+        };
     }
 }

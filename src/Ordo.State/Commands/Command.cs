@@ -55,4 +55,5 @@ internal enum CommandKind : byte
     ClosePeriod = 84,
     Archive = 85,
     ReleaseNumbers = 86,
+    SetQuotas = 96,
 }

@@ -20,19 +20,22 @@ public static class CommandCodec
     /// <summary>
     /// Appends one encoded command. One outside its limits throws; faces ask <see cref="Command.Check"/> before.
     /// </summary>
-    /// <param name="taken">Goes with commands from the second feature level on; earlier members cannot read it.</param>
+    /// <param name="clockMs">The member's wall clock, in Unix milliseconds. It is clamped to the valid range.</param>
+    /// <param name="principal">The sender of the command.</param>
     public static void Encode(
         ByteWriter writer,
         Origin origin,
         long timeMs,
         SessionPlace? session,
         Command command,
-        Taken taken = default
+        long clockMs = 0,
+        Principal principal = default
     )
     {
         ArgumentNullException.ThrowIfNull(writer);
         ArgumentNullException.ThrowIfNull(command);
-        var head = new EnvelopeHead(origin, timeMs, session, command.Level > FeatureLevel.First ? taken : null);
+        long? clock = command.Level > FeatureLevel.First ? Math.Clamp(clockMs, 0, MaxTimeMs) : null;
+        var head = new EnvelopeHead(origin, timeMs, session, clock, principal);
         if ((head.Check() ?? command.Check()) is { } error)
         {
             throw new ArgumentException(error, nameof(command));
@@ -69,6 +72,14 @@ public static class CommandCodec
         return isOf;
     }
 
+    /// <summary>Returns whether an encoded command creates, changes or revokes a user.</summary>
+    public static bool ChangesUsers(ReadOnlySpan<byte> command)
+    {
+        var reader = new ByteReader(command);
+        EnvelopeHead.Read(ref reader);
+        return (CommandKind)reader.Byte() == CommandKind.SetAccess;
+    }
+
     /// <summary>
     /// Reads one encoded command. False when anything in it is malformed, outside its limits or left over.
     /// </summary>
@@ -85,7 +96,8 @@ public static class CommandCodec
             view.Head.TimeMs,
             view.Head.Session,
             view.ToCommand(),
-            view.Head.Taken.GetValueOrDefault()
+            view.Head.ClockMs.GetValueOrDefault(),
+            view.Head.Principal
         );
         return true;
     }
@@ -97,5 +109,6 @@ public sealed record CommandEnvelope(
     long TimeMs,
     SessionPlace? Session,
     Command Command,
-    Taken Taken = default
+    long ClockMs = 0,
+    Principal Principal = default
 );

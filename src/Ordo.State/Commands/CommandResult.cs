@@ -8,7 +8,7 @@ namespace Ordo.State;
 /// </summary>
 public readonly record struct CommandResult
 {
-    private const int MaxFlags = 0b11;
+    private const int MaxFlags = 0b111;
     private const int FormBit = 1 << 7;
 
     private readonly FoundBy _found;
@@ -47,6 +47,9 @@ public readonly record struct CommandResult
     /// <summary>create: whether the sequence was there already, just as asked for.</summary>
     public bool Existed { get; init; }
 
+    /// <summary>Whether the command exceeded its user's share of a quota, and not the cluster's quota.</summary>
+    public bool IsUserQuota { get; init; }
+
     /// <summary>
     /// next, publish: the first id or offset given; of a removed name the id that its sequence would have given next.
     /// </summary>
@@ -79,12 +82,12 @@ public readonly record struct CommandResult
 
     public static CommandResult Of(CommandStatus status) => new() { Status = status };
 
-    /// <summary>Writes the status, two flags, a mask of the fields that are not 0, and those fields.</summary>
+    /// <summary>Writes the status, the flags, a mask of the fields that are not 0, and those fields.</summary>
     internal void WriteTo(ByteWriter writer)
     {
         writer.Byte((byte)Status);
         // One flag says how it was repeated: what a session keeps was repeated by its key or not at all.
-        writer.Byte((byte)((Repeated ? 1 : 0) | (Existed ? 2 : 0)));
+        writer.Byte((byte)((Repeated ? 1 : 0) | (Existed ? 2 : 0) | (IsUserQuota ? 4 : 0)));
         var mask = writer.Length;
         writer.Byte(0);
         var fields = 0;
@@ -114,6 +117,7 @@ public readonly record struct CommandResult
             Status = status,
             KeyRepeated = (flags & 1) != 0,
             Existed = (flags & 2) != 0,
+            IsUserQuota = (flags & 4) != 0,
             First = ReadField(ref reader, mask, 1),
             Last = ReadField(ref reader, mask, 1 << 1),
             Start = ReadField(ref reader, mask, 1 << 2),

@@ -24,13 +24,13 @@ public enum CommandStatus
     /// <summary>The key was used for another request and is not expired; nothing changed.</summary>
     KeyReused = 5,
 
-    /// <summary>The key table is full (<see cref="StateLimits.MaxKeys"/>); nothing changed.</summary>
+    /// <summary>The quota for idempotency keys is exhausted. Nothing changed.</summary>
     KeysFull = 6,
 
-    /// <summary>There are <see cref="StateLimits.MaxSequences"/> sequences; nothing changed.</summary>
+    /// <summary>The quota for sequences is exhausted. Nothing changed.</summary>
     SequencesFull = 7,
 
-    /// <summary>The session never existed, was closed, or was idle too long; nothing changed.</summary>
+    /// <summary>The session does not exist, has ended, or belongs to another user. Nothing changed.</summary>
     SessionUnknown = 8,
 
     /// <summary>
@@ -43,10 +43,10 @@ public enum CommandStatus
     /// </summary>
     AnswerDropped = 10,
 
-    /// <summary>There are <see cref="StateLimits.MaxSessions"/> sessions; nothing changed.</summary>
+    /// <summary>The quota for sessions is exhausted. Nothing changed.</summary>
     SessionsFull = 11,
 
-    /// <summary>All sessions together keep <see cref="StateLimits.MaxAnswers"/> answers; nothing changed.</summary>
+    /// <summary>The quota for the responses that sessions store is exhausted. Nothing changed.</summary>
     AnswersFull = 12,
 
     /// <summary>The session used the request number for another request; nothing changed.</summary>
@@ -60,7 +60,7 @@ public enum CommandStatus
     /// <summary>The cluster is at a feature level that has no such command; nothing changed.</summary>
     LevelTooLow = 15,
 
-    /// <summary>There is no room for another topic, reader or message, and none that may go; nothing changed.</summary>
+    /// <summary>The quota for topics is exhausted. Nothing changed.</summary>
     TopicsFull = 16,
 
     /// <summary>There is no such message, or none any more; nothing changed.</summary>
@@ -97,7 +97,7 @@ public enum CommandStatus
     /// </summary>
     PeriodClosed = 25,
 
-    /// <summary>All registers together hold <see cref="StateLimits.MaxNumbers"/> numbers; nothing changed.</summary>
+    /// <summary>The quota for registers is exhausted. Nothing changed.</summary>
     RegistersFull = 26,
 
     /// <summary>The number is void, or one that the key got is; nothing changed.</summary>
@@ -130,4 +130,16 @@ public enum CommandStatus
 
     /// <summary>Numbers that never start again keep their format; nothing changed.</summary>
     FormatStays = 36,
+
+    /// <summary>The command's credential was missing, revoked or replaced. Nothing changed.</summary>
+    Unauthenticated = 37,
+
+    /// <summary>The command's user lacks the permission for it. Nothing changed.</summary>
+    Forbidden = 38,
+
+    /// <summary>The quota for consumers is exhausted. Nothing changed.</summary>
+    ConsumersFull = 39,
+
+    /// <summary>The quota for messages and checkpoints is exhausted, and nothing more can be trimmed.</summary>
+    MessagesFull = 40,
 }

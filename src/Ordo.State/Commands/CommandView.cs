@@ -21,6 +21,10 @@ internal readonly ref struct CommandView
 
     public ByteReader Fields => new(Body[1..]);
 
+    /// <summary>The sequence or topic that the command is about, or empty if it is about the whole cluster.</summary>
+    /// <remarks>The commands of sequences (0), topics (3) and registers (5) all begin with this name.</remarks>
+    public ReadOnlySpan<byte> TargetName => Feature is 0 or 3 or 5 ? Fields.Blob() : default;
+
     /// <summary>Reads a whole entry; false when anything in it is malformed, out of its limits or left over.</summary>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out CommandView view)
     {
@@ -58,13 +62,16 @@ internal readonly ref struct CommandView
             case 5:
                 RegisterCommand.Read(view.Kind, ref reader);
                 break;
+            case 6 when view.Kind == CommandKind.SetQuotas:
+                SetQuotasCommand.Read(ref reader);
+                break;
             default:
                 reader.Fail();
                 break;
         }
 
-        var isFirstLevel = FeatureLevel.Of(view.Kind) == FeatureLevel.First; // Members that know no other refuse what was taken.
-        return reader.IsComplete && head.Taken.HasValue != isFirstLevel && bytes.Length <= CommandCodec.MaxBytes;
+        var isFirstLevel = FeatureLevel.Of(view.Kind) == FeatureLevel.First;
+        return reader.IsComplete && head.ClockMs.HasValue != isFirstLevel && bytes.Length <= CommandCodec.MaxBytes;
     }
 
     public Command ToCommand()
@@ -85,6 +92,7 @@ internal readonly ref struct CommandView
                 CommandKind.ReleaseNumbers => ReleaseCommand.ReadNumbers(ref fields),
                 _ => RegisterCommand.Read(Kind, ref fields),
             },
+            6 => SetQuotasCommand.Read(ref fields),
             _ => throw new UnreachableException(),
         };
     }

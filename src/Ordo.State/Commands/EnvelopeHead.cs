@@ -1,24 +1,26 @@
-using System;
 using Ordo.Machine;
 
 namespace Ordo.State;
 
-/// <summary>
-/// What stands before every command: who submitted it first, when, and its place within a session if it has one.
-/// </summary>
-internal readonly record struct EnvelopeHead(Origin Origin, long TimeMs, SessionPlace? Session, Taken? Taken = null)
+/// <summary>The fields that precede every command in the log. They are not part of the request's digest.</summary>
+/// <param name="TimeMs">The cluster time, in Unix milliseconds, or 0 if the leader did not advance it.</param>
+/// <param name="ClockMs">
+/// The wall clock of the member that received the request, in Unix milliseconds. Commands of the first feature level
+/// do not have it.
+/// </param>
+internal readonly record struct EnvelopeHead(
+    Origin Origin,
+    long TimeMs,
+    SessionPlace? Session,
+    long? ClockMs,
+    Principal Principal
+)
 {
     private const byte HasSession = 1;
-    private const byte IsOfToday = 2;
-    private const byte HasTaken = 4;
+    private const byte HasClock = 2;
+    private const int PrincipalKindShift = 2;
 
-    /// <summary>Whether the command is of the first form, which is read for ever and no longer written.</summary>
-    /// <remarks>A create of that form keeps keys for 24 hours where it does not say how long, and a remove leaves no
-    /// trace. The form stands in the head, so that a request sent again by a newer member is still the same
-    /// request.</remarks>
-    public bool IsFirstForm { get; private init; }
-
-    /// <summary>One line that says what is wrong, or null.</summary>
+    /// <summary>Returns a message that describes the first invalid field, or null if all are valid.</summary>
     public string? Check()
     {
         if (!Origin.IsValid)
@@ -26,7 +28,7 @@ internal readonly record struct EnvelopeHead(Origin Origin, long TimeMs, Session
             return "The origin must have a member, a boot number and a number from 1 on.";
         }
 
-        return TimeMs is < 0 or > CommandCodec.MaxTimeMs
+        return TimeMs is < 0 or > CommandCodec.MaxTimeMs || ClockMs is < 0 or > CommandCodec.MaxTimeMs
             ? "The time must be 0 to 253402300799999 unix milliseconds (the year 9999)."
             : Session?.Check();
     }
@@ -37,13 +39,15 @@ internal readonly record struct EnvelopeHead(Origin Origin, long TimeMs, Session
         writer.Var(Origin.Boot);
         writer.Var(Origin.Number);
         writer.Var((ulong)TimeMs);
-        writer.Byte(
-            (byte)(
-                (Session.HasValue ? HasSession : 0) | (IsFirstForm ? 0 : IsOfToday) | (Taken.HasValue ? HasTaken : 0)
-            )
-        );
+        var flags = (Session.HasValue ? HasSession : 0) | (ClockMs.HasValue ? HasClock : 0);
+        writer.Byte((byte)(flags | ((int)Principal.Kind << PrincipalKindShift)));
         Session?.WriteTo(writer);
-        Taken?.WriteTo(writer);
+        if (ClockMs is { } clockMs)
+        {
+            writer.Var((ulong)clockMs);
+        }
+
+        Principal.WriteId(writer);
     }
 
     public static EnvelopeHead Read(ref ByteReader reader)
@@ -52,39 +56,14 @@ internal readonly record struct EnvelopeHead(Origin Origin, long TimeMs, Session
         var timeMs = (long)reader.Var();
         var flags = reader.Byte();
         SessionPlace? session = (flags & HasSession) != 0 ? SessionPlace.Read(ref reader) : null;
-        Taken? taken = (flags & HasTaken) != 0 ? State.Taken.Read(ref reader) : null;
-        var head = new EnvelopeHead(origin, timeMs, session, taken) { IsFirstForm = (flags & IsOfToday) == 0 };
-        if (head.Check() is not null || flags > (HasSession | IsOfToday | HasTaken))
+        long? clockMs = (flags & HasClock) != 0 ? (long)reader.Var() : null;
+        var principal = Principal.Read((PrincipalKind)(flags >> PrincipalKindShift), ref reader);
+        var head = new EnvelopeHead(origin, timeMs, session, clockMs, principal);
+        if (head.Check() is not null || principal.Kind > PrincipalKind.Certificate)
         {
             reader.Fail();
         }
 
         return head;
-    }
-}
-
-/// <summary>
-/// What the member that took a command adds to it: its wall clock, and how many bytes it lets all topics have.
-/// </summary>
-/// <remarks>
-/// It stands in the order, since every member must go by the same, and outside of what names a request.
-/// </remarks>
-public readonly record struct Taken(long ClockMs, long TopicRoom)
-{
-    internal void WriteTo(ByteWriter writer)
-    {
-        writer.Var((ulong)Math.Clamp(ClockMs, 0, CommandCodec.MaxTimeMs)); // A clock before 1970 would order what no member can read.
-        writer.Var((ulong)TopicRoom);
-    }
-
-    internal static Taken Read(ref ByteReader reader)
-    {
-        var taken = new Taken((long)reader.Var(), (long)reader.Var());
-        if (taken.ClockMs is < 0 or > CommandCodec.MaxTimeMs || taken.TopicRoom < 0)
-        {
-            reader.Fail();
-        }
-
-        return taken;
     }
 }

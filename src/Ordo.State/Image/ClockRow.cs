@@ -27,7 +27,15 @@ internal readonly record struct ClockRow(ulong Position, long TimeMs, ulong Chai
     }
 }
 
-/// <summary>
-/// Where and when in the order a command is executed: its position, and the ordered time in unix milliseconds.
-/// </summary>
-internal readonly record struct Moment(ulong Position, long TimeMs);
+/// <summary>The context in which a command is executed.</summary>
+/// <param name="Position">The command's position among all applied commands.</param>
+/// <param name="TimeMs">The cluster time, in Unix milliseconds.</param>
+/// <param name="User">The command's user. It is null for the system, and in a cluster without users.</param>
+internal readonly record struct Moment(ulong Position, long TimeMs, AccessUser? User = null)
+{
+    /// <summary>The owner of the records that the command creates, or 0 if they have none.</summary>
+    public ulong Owner => User?.Id ?? 0;
+
+    /// <summary>Returns whether the command may create or reconfigure the sequence or topic with this name.</summary>
+    public bool IsAdminOf(string name) => User is null || User.May(Right.Admin, name);
+}

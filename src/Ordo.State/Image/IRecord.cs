@@ -41,5 +41,7 @@ internal enum RecordKind : byte
     Period = 22,
     Number = 23,
     Void = 24,
+    Quotas = 25,
+    Revocation = 26,
     End = 255,
 }

@@ -48,6 +48,11 @@ internal sealed class RecordLog(int smallestBlock = RecordLog.SmallBlock)
     {
         if (_blocks.Count == 0 || !_blocks[^1].HasRoomFor(record.Length))
         {
+            if (_blocks.Count > 0 && _blocks[^1].UnusedBytes > _blocks[^1].Size / 8)
+            {
+                _blocks[^1] = _blocks[^1].CopyFrom(First);
+            }
+
             var size = (int)Math.Clamp(Bytes, smallestBlock, LargestBlock); // So blocks take no more than twice what is kept.
             _blocks.Add(new Block(Next, Math.Max(size, record.Length)));
         }
@@ -66,6 +71,12 @@ internal sealed class RecordLog(int smallestBlock = RecordLog.SmallBlock)
         if (First == _blocks[0].Next)
         {
             _blocks.RemoveAt(0);
+        }
+
+        // Quotas count only the remaining records, so a log that has shrunk must not keep a large block alive.
+        if (_blocks.Count > 0 && _blocks[0].Size > 2 * Math.Max(Bytes, smallestBlock))
+        {
+            _blocks[0] = _blocks[0].CopyFrom(First);
         }
     }
 
@@ -110,7 +121,25 @@ internal sealed class RecordLog(int smallestBlock = RecordLog.SmallBlock)
 
         public long Next => first + _count;
 
-        public bool HasRoomFor(int length) => _bytes.Length - End(_count) >= length;
+        public int Size => _bytes.Length;
+
+        public int UnusedBytes => _bytes.Length - End(_count);
+
+        public bool HasRoomFor(int length) => UnusedBytes >= length;
+
+        /// <summary>Returns a block without unused space that holds the records from an offset on.</summary>
+        /// <remarks>This block does not change, because snapshots and readers may still use it.</remarks>
+        public Block CopyFrom(long offset)
+        {
+            var from = Math.Max(offset, first);
+            var copy = new Block(from, End(_count) - End((int)(from - first)));
+            for (var next = from; next < Next; next++)
+            {
+                copy.Add(At(next).Span);
+            }
+
+            return copy;
+        }
 
         public ReadOnlyMemory<byte> At(long offset)
         {

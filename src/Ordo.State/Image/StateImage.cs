@@ -1,6 +1,5 @@
 using System;
 using System.Collections.Generic;
-using System.Linq;
 
 namespace Ordo.State;
 
@@ -10,28 +9,8 @@ namespace Ordo.State;
 /// </remarks>
 public sealed class StateImage
 {
-    /// <summary>The newest format version: that of registers.</summary>
-    /// <remarks>
-    /// In a restored cluster it is 6, since members came or went 5, with topics 4, with removed names 3, else 2.
-    /// </remarks>
-    public const byte FormatVersion = 7;
-
-    internal const byte FirstFormatVersion = 2;
-
-    /// <summary>
-    /// The version from which on images hold records of a kind. An image has the lowest one that its records need.
-    /// </summary>
-    internal static byte VersionOf(RecordKind kind) =>
-        kind switch
-        {
-            < RecordKind.Removed => FirstFormatVersion,
-            RecordKind.Removed => 3,
-            RecordKind.End => FirstFormatVersion,
-            < RecordKind.Members => 4,
-            < RecordKind.Restored => 5,
-            < RecordKind.Register => 6,
-            _ => FormatVersion,
-        };
+    /// <summary>The format version of snapshots. This is the only version that is written or read.</summary>
+    public const byte FormatVersion = 8;
 
     /// <summary>
     /// The size from which on a chunk is handed out: enough for one efficient write, and still in cache.
@@ -65,7 +44,7 @@ public sealed class StateImage
     {
         ArgumentNullException.ThrowIfNull(sink);
         var writer = new ImageWriter(sink);
-        writer.Raw(_parts.Max(part => VersionOf(part.Kind)));
+        writer.Raw(FormatVersion);
         WriteRecords(writer);
         Compare(writer.Content);
         writer.End();

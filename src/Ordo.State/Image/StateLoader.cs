@@ -17,7 +17,6 @@ public sealed class StateLoader
     private ulong _records;
     private RecordKind _last;
     private byte _version;
-    private byte _needed = StateImage.FirstFormatVersion;
 
     public StateLoader()
         : this(StateLimits.Standard) { }
@@ -62,10 +61,10 @@ public sealed class StateLoader
 
     private void ReadVersion(byte version)
     {
-        if (version is < StateImage.FirstFormatVersion or > StateImage.FormatVersion)
+        if (version != StateImage.FormatVersion)
         {
             throw new StateCorruptException(
-                $"The state image has format version {version}; this program reads versions {StateImage.FirstFormatVersion} to {StateImage.FormatVersion}."
+                $"The state image has format version {version}; this program reads only version {StateImage.FormatVersion}. Use the version of Ordo that wrote it."
             );
         }
 
@@ -117,18 +116,15 @@ public sealed class StateLoader
         }
 
         _last = kind;
-        _needed = Math.Max(_needed, StateImage.VersionOf(kind));
         _records++;
     }
 
     /// <summary>Kinds rise; only what belongs to a sequence, a session or a topic alternates with its owner.</summary>
-    /// <remarks>The version is the lowest that the records need.</remarks>
     private bool FollowsOn(RecordKind kind) =>
         (_last, kind) switch
         {
             (RecordKind.End, _) => false,
             (RecordKind.None, _) => kind == RecordKind.Clock,
-            (_, RecordKind.End) => _needed == _version,
             (RecordKind.Clock, RecordKind.Clock) => false,
             (RecordKind.Key, RecordKind.Sequence) => true,
             (RecordKind.Answer, RecordKind.Session) => true,

@@ -1,4 +1,5 @@
 using System;
+using System.Collections.Generic;
 using System.Diagnostics;
 
 namespace Ordo.State;
@@ -61,6 +62,13 @@ internal sealed class KeyQueue
         var record = Peek();
         _headAt++;
         Count--;
+        if (Count == 0)
+        {
+            // The old chunk still references its records, which no longer count against any quota.
+            _head = _tail = new Chunk(FirstChunk);
+            _headAt = _tailAt = 0;
+        }
+
         return record;
     }
 
@@ -73,6 +81,14 @@ internal sealed class KeyQueue
         /// <summary>Writes the records in their order; the seed says whose keys they are.</summary>
         public void WriteTo(ImageWriter writer, ulong seed)
         {
+            foreach (var record in Records())
+            {
+                writer.Record(record.Bytes, seed);
+            }
+        }
+
+        public IEnumerable<KeyRecord> Records()
+        {
             var chunk = head;
             var at = headAt;
             for (var left = count; left > 0; left--)
@@ -83,7 +99,7 @@ internal sealed class KeyQueue
                     at = 0;
                 }
 
-                writer.Record(chunk!.Records[at++].Bytes, seed);
+                yield return chunk!.Records[at++];
             }
         }
     }

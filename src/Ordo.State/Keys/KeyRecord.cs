@@ -13,7 +13,7 @@ internal readonly struct KeyRecord
 
     private KeyRecord(byte[] bytes) => Bytes = bytes;
 
-    /// <summary>The record: kind, key length (one byte), key, request, first id, expiry.</summary>
+    /// <summary>The record: kind, key length (one byte), key, request, first id, expiry, owner.</summary>
     public byte[] Bytes { get; }
 
     public ReadOnlySpan<byte> Key => Bytes.AsSpan(KeyAt, Bytes[KeyAt - 1]);
@@ -21,13 +21,25 @@ internal readonly struct KeyRecord
     /// <summary>The ordered time, in unix milliseconds, from which on the key is forgotten.</summary>
     public long ExpiresMs => Read().ExpiresMs;
 
+    /// <summary>The user whose quota the key counts against, or 0.</summary>
+    public ulong Owner
+    {
+        get
+        {
+            var reader = Fields();
+            Read(ref reader);
+            return reader.Var();
+        }
+    }
+
     public static KeyRecord Create(
         ByteWriter scratch,
         RecordKind kind,
         ReadOnlySpan<byte> key,
         KeyedRequest request,
         long first,
-        long expiresMs
+        long expiresMs,
+        ulong owner
     )
     {
         scratch.Clear();
@@ -37,6 +49,7 @@ internal readonly struct KeyRecord
         scratch.Var(request.Packed);
         scratch.Var((ulong)first);
         scratch.Var((ulong)expiresMs);
+        scratch.Var(owner);
         return new KeyRecord(scratch.ToArray());
     }
 
@@ -52,6 +65,7 @@ internal readonly struct KeyRecord
         record = new KeyRecord(bytes.ToArray());
         var reader = record.Fields();
         var (_, first, expiresMs) = Read(ref reader);
+        reader.Var(); // The owner.
         return reader.IsComplete
             && RequestKey.IsValid(record.Key)
             && first >= 0

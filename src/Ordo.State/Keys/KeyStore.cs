@@ -6,24 +6,26 @@ namespace Ordo.State;
 /// <summary>
 /// The keys of all sequences and topics together (PROMISES 14). A key goes when its time has come, never to make room.
 /// </summary>
-internal sealed class KeyStore(ContentHash content, StateLimits limits)
+internal sealed class KeyStore(ContentHash content, StateLimits limits, QuotaTable quotas)
 {
     /// <summary>Every table that is not empty, by its first expiry.</summary>
     private readonly PriorityQueue<KeyTable, Due> _due = new();
 
     public int Count { get; private set; }
 
-    /// <summary>
-    /// Whether there is no room. Asked after <see cref="Sweep"/>: had that left an expired key, it had made room
-    /// before.
-    /// </summary>
+    /// <summary>Whether the table has the maximum number of keys that a snapshot may contain.</summary>
     public bool IsFull => Count >= limits.MaxKeys;
+
+    /// <summary>Returns the result that rejects a command, or null if it has no key or its key fits the quota.</summary>
+    public CommandResult? CheckQuota(ReadOnlySpan<byte> key, Moment now) =>
+        key.IsEmpty ? null : quotas.Check(Resource.Keys, now.User, Footprint.Key(key.Length));
 
     /// <summary>Adds a record to the table of its owner. There must be room.</summary>
     public void Add(KeyTable table, KeyRecord record)
     {
         content.Add(table.Add(record));
         Count++;
+        quotas.Charge(Resource.Keys, record.Owner, Footprint.Key(record.Key.Length));
         if (table.Count == 1)
         {
             Schedule(table);
@@ -40,6 +42,7 @@ internal sealed class KeyStore(ContentHash content, StateLimits limits)
         {
             do
             {
+                Refund(table.First);
                 content.Remove(table.RemoveFirst());
                 Count--;
                 left--;
@@ -61,8 +64,15 @@ internal sealed class KeyStore(ContentHash content, StateLimits limits)
             content.Remove(table.Content);
             Count -= table.Count;
             _due.Remove(table, out _, out _);
+            foreach (var record in table.Capture().Records())
+            {
+                Refund(record);
+            }
         }
     }
+
+    private void Refund(KeyRecord record) =>
+        quotas.Refund(Resource.Keys, record.Owner, Footprint.Key(record.Key.Length));
 
     private void Schedule(KeyTable table) => _due.Enqueue(table, new Due(table.NextExpiryMs, table.Owner));
 }

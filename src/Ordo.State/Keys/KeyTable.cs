@@ -33,6 +33,9 @@ internal sealed class KeyTable
     /// <summary>How many records are held, expired ones that are not swept yet included.</summary>
     public int Count => _byExpiry.Count;
 
+    /// <summary>The record that expires first. There must be one.</summary>
+    public KeyRecord First => _byExpiry.Peek();
+
     /// <summary>When the first record expires. There must be one.</summary>
     public long NextExpiryMs => _byExpiry.Peek().ExpiresMs;
 
@@ -69,6 +72,12 @@ internal sealed class KeyTable
         if (_byKey.TryGetValue(record, out var current) && ReferenceEquals(current.Bytes, record.Bytes))
         {
             _byKey.Remove(record);
+        }
+
+        // Quotas count only the remaining keys, so a table that has shrunk must release its memory.
+        if (_byKey.Capacity > 16 && _byKey.Count < _byKey.Capacity / 4)
+        {
+            _byKey.TrimExcess();
         }
 
         var hash = ContentHash.Of(record.Bytes, Seed);

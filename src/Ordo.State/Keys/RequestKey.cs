@@ -16,9 +16,6 @@ public static class RequestKey
 
     public const long MaxRetentionMs = 30 * DayMs;
 
-    /// <summary>What the default was at first, and is for ever in commands of that time.</summary>
-    internal const long FirstDefaultRetentionMs = DayMs;
-
     private const long DayMs = 24L * 60 * 60 * 1000;
 
     private const char FirstVisible = '!';

@@ -39,6 +39,7 @@ public sealed class FeatureLevel : IStateFeature
         kind switch
         {
             CommandKind.Release => Restores,
+            CommandKind.SetQuotas => First,
             < CommandKind.Publish => First,
             < CommandKind.SetAccess => Topics,
             < CommandKind.CreateRegister => Members,

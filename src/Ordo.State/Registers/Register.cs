@@ -9,7 +9,8 @@ namespace Ordo.State;
 /// <summary>
 /// The register of one sequence: its periods, how their numbers are printed, and which document got which.
 /// </summary>
-internal sealed class Register(ContentHash content, RegisterRow row, long start)
+/// <param name="owner">The owner of the sequence. The register itself and its formats count against that user.</param>
+internal sealed class Register(ContentHash content, QuotaTable quotas, RegisterRow row, long start, ulong owner)
 {
     private readonly ByteWriter _scratch = new();
     private readonly SortedList<DateOnly, Period> _periods = [];
@@ -60,14 +61,20 @@ internal sealed class Register(ContentHash content, RegisterRow row, long start)
     }
 
     /// <summary>Begins a period, which counts from the start of the sequence unless another one is said.</summary>
-    public Period Begin(DateOnly begin, long? from = null) =>
-        Add(new PeriodRow(Row.Name, begin, from ?? start, from ?? start, (from ?? start) - 1, default, ClosedMs: 0));
+    public Period Begin(DateOnly begin, Moment now, long? from = null) =>
+        Add(
+            new PeriodRow(Row.Name, begin, from ?? start, from ?? start, (from ?? start) - 1, default, ClosedMs: 0)
+            {
+                Owner = now.Owner,
+            }
+        );
 
     public Period Add(PeriodRow period)
     {
         var added = new Period(period);
         _periods.Add(period.Begin, added);
         content.Add(period);
+        quotas.Charge(Resource.Registers, period.Owner, Footprint.Period(Row.Name.Length));
         return added;
     }
 
@@ -91,6 +98,7 @@ internal sealed class Register(ContentHash content, RegisterRow row, long start)
         while (_formats.Count > 0 && _formats[^1].From >= next.From)
         {
             content.Remove(_formats[^1]);
+            quotas.Refund(Resource.Registers, owner, FootprintOf(_formats[^1]));
             _formats.RemoveAt(_formats.Count - 1);
             _read.RemoveAt(_read.Count - 1);
         }
@@ -98,6 +106,7 @@ internal sealed class Register(ContentHash content, RegisterRow row, long start)
         _formats.Add(next);
         _read.Add(NumberFormat.Of(next.Format, Row.Rule));
         content.Add(next);
+        quotas.Charge(Resource.Registers, owner, FootprintOf(next));
     }
 
     /// <summary>Whether numbers of another format could look like some that were given.</summary>
@@ -108,9 +117,9 @@ internal sealed class Register(ContentHash content, RegisterRow row, long start)
     }
 
     /// <summary>Gives the next numbers of a period, which has as many, to documents of one date.</summary>
-    public void Give(Period period, long count, DateOnly date, ulong position, long timeMs, ReadOnlySpan<byte> key)
+    public void Give(Period period, long count, DateOnly date, Moment now, long timeMs, ReadOnlySpan<byte> key)
     {
-        NumberRow.Write(_scratch, position, date, timeMs, key);
+        NumberRow.Write(_scratch, now.Position, date, timeMs, now.Owner, key);
         for (var left = count; left > 0; left--)
         {
             Add(period, _scratch.Written);
@@ -140,12 +149,15 @@ internal sealed class Register(ContentHash content, RegisterRow row, long start)
     {
         content.Add(ContentHash.Of(record, period.Seed));
         period.Numbers.Add(record);
+        var number = NumberRow.Read(record);
+        quotas.Charge(Resource.Registers, number.Owner, Footprint.Numbers(1, number.Key.Length));
     }
 
     public void Add(Period period, VoidRow mark)
     {
         period.Voids.Insert(~period.PlaceOfVoid(mark.Id), mark);
         content.Add(mark);
+        quotas.Charge(Resource.Registers, mark.Owner, FootprintOf(mark));
     }
 
     /// <summary>
@@ -182,7 +194,10 @@ internal sealed class Register(ContentHash content, RegisterRow row, long start)
             keptFrom <= period.Row.Last && NumberRow.Read(period.Numbers[period.Numbers.First].Span).Position <= upTo
         )
         {
-            content.Remove(ContentHash.Of(period.Numbers[period.Numbers.First].Span, period.Seed));
+            var record = period.Numbers[period.Numbers.First].Span;
+            var number = NumberRow.Read(record);
+            content.Remove(ContentHash.Of(record, period.Seed));
+            quotas.Refund(Resource.Registers, number.Owner, Footprint.Numbers(1, number.Key.Length));
             period.Numbers.RemoveFirst();
             keptFrom++;
         }
@@ -194,7 +209,12 @@ internal sealed class Register(ContentHash content, RegisterRow row, long start)
         }
 
         var voids = period.Voids.TakeWhile(mark => mark.Id < keptFrom).ToList();
-        voids.ForEach(mark => content.Remove(mark));
+        foreach (var mark in voids)
+        {
+            content.Remove(mark);
+            quotas.Refund(Resource.Registers, mark.Owner, FootprintOf(mark));
+        }
+
         period.Voids.RemoveRange(0, voids.Count);
         content.Replace(ref period.Row, period.Row with { KeptFrom = keptFrom });
         return numbers;
@@ -206,11 +226,22 @@ internal sealed class Register(ContentHash content, RegisterRow row, long start)
         foreach (var period in _periods.Values)
         {
             content.Remove(period.Row);
+            quotas.Refund(Resource.Registers, period.Row.Owner, Footprint.Period(Row.Name.Length));
         }
 
-        _formats.ForEach(format => content.Remove(format));
+        foreach (var format in _formats)
+        {
+            content.Remove(format);
+            quotas.Refund(Resource.Registers, owner, FootprintOf(format));
+        }
+
         content.Remove(Row);
+        quotas.Refund(Resource.Registers, owner, Footprint.Register(Row.Name.Length));
     }
+
+    private static Usage FootprintOf(FormatRow format) => Footprint.Format(format.Name.Length, format.Format.Length);
+
+    private static Usage FootprintOf(VoidRow mark) => Footprint.Void(mark.Name.Length, mark.Reason.Length);
 
     /// <summary>Reads a number as it is printed, and a date whose documents have such numbers.</summary>
     public bool TryRead(string text, out DateOnly date, out long id)

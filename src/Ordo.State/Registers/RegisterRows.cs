@@ -66,6 +66,9 @@ internal readonly record struct PeriodRow(
     long ClosedMs
 ) : IRecord
 {
+    /// <summary>The user whose quota the period counts against, or 0.</summary>
+    public ulong Owner { get; init; }
+
     public void WriteTo(ByteWriter writer)
     {
         writer.Byte((byte)RecordKind.Period);
@@ -77,6 +80,7 @@ internal readonly record struct PeriodRow(
         writer.UInt64((ulong)Last);
         writer.UInt32((uint)LastDate.DayNumber);
         writer.UInt64((ulong)ClosedMs);
+        writer.Var(Owner);
     }
 
     public static PeriodRow Read(ref ByteReader reader)
@@ -84,7 +88,10 @@ internal readonly record struct PeriodRow(
         var name = Encoding.ASCII.GetString(reader.Raw(reader.Byte()));
         var begin = ReadDay(ref reader);
         var (start, keptFrom, last) = ((long)reader.UInt64(), (long)reader.UInt64(), (long)reader.UInt64());
-        var row = new PeriodRow(name, begin, start, keptFrom, last, ReadDay(ref reader), (long)reader.UInt64());
+        var row = new PeriodRow(name, begin, start, keptFrom, last, ReadDay(ref reader), (long)reader.UInt64())
+        {
+            Owner = reader.Var(),
+        };
         if (
             start < 0
             || last < start - 1
@@ -122,7 +129,8 @@ internal readonly record struct VoidRow(
     long Id,
     ulong Position,
     long TimeMs,
-    string Reason
+    string Reason,
+    ulong Owner
 ) : IRecord
 {
     public void WriteTo(ByteWriter writer)
@@ -134,6 +142,7 @@ internal readonly record struct VoidRow(
         writer.Var(Position);
         writer.Var((ulong)TimeMs);
         writer.Text(Reason);
+        writer.Var(Owner);
     }
 
     public static VoidRow Read(ref ByteReader reader) =>
@@ -143,7 +152,8 @@ internal readonly record struct VoidRow(
             (long)reader.Var(),
             reader.Var(),
             (long)reader.Var(),
-            reader.Text()
+            reader.Text(),
+            reader.Var()
         );
 }
 
@@ -166,16 +176,27 @@ internal readonly ref struct NumberRow
     /// </summary>
     public bool IsForgotten => TimeMs == 0;
 
+    /// <summary>The user whose quota the number counts against, or 0.</summary>
+    public ulong Owner { get; private init; }
+
     /// <summary>Empty when there was none.</summary>
     public ReadOnlySpan<byte> Key { get; private init; }
 
-    public static void Write(ByteWriter writer, ulong position, DateOnly date, long timeMs, ReadOnlySpan<byte> key)
+    public static void Write(
+        ByteWriter writer,
+        ulong position,
+        DateOnly date,
+        long timeMs,
+        ulong owner,
+        ReadOnlySpan<byte> key
+    )
     {
         writer.Clear();
         writer.Byte((byte)RecordKind.Number);
         writer.Var(position);
         writer.Var((ulong)date.DayNumber);
         writer.Var((ulong)timeMs);
+        writer.Var(owner);
         writer.Raw(key);
     }
 
@@ -193,6 +214,7 @@ internal readonly ref struct NumberRow
             Position = reader.Var(),
             Date = FormatRow.ReadDay(ref reader),
             TimeMs = (long)reader.Var(),
+            Owner = reader.Var(),
             Key = reader.Raw(reader.Remaining),
         };
         return !reader.Failed

@@ -56,8 +56,9 @@ public sealed partial class RegisterTable
 
     private Register Add(Sequence sequence, RegisterRow row)
     {
-        sequence.Register = new Register(_content, row, sequence.Row.Start);
+        sequence.Register = new Register(_content, _quotas, row, sequence.Row.Start, sequence.Row.Owner);
         _content.Add(row);
+        _quotas.Charge(Resource.Registers, sequence.Row.Owner, Footprint.Register(row.Name.Length));
         return sequence.Register;
     }
 
@@ -105,7 +106,6 @@ public sealed partial class RegisterTable
         if (fits)
         {
             _lastRegister!.Add(_lastPeriod!, record);
-            Count++;
         }
 
         return fits;

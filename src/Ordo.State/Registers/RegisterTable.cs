@@ -13,23 +13,29 @@ public sealed partial class RegisterTable : IStateFeature
 
     private readonly ContentHash _content;
     private readonly StateLimits _limits;
+    private readonly QuotaTable _quotas;
     private readonly KeyStore _keys;
     private readonly SequenceTable _sequences;
     private Register? _lastRegister;
     private Period? _lastPeriod;
 
-    internal RegisterTable(ContentHash content, StateLimits limits, KeyStore keys, SequenceTable sequences) =>
-        (_content, _limits, _keys, _sequences) = (content, limits, keys, sequences);
+    internal RegisterTable(
+        ContentHash content,
+        StateLimits limits,
+        QuotaTable quotas,
+        KeyStore keys,
+        SequenceTable sequences
+    ) => (_content, _limits, _quotas, _keys, _sequences) = (content, limits, quotas, keys, sequences);
 
     /// <summary>How many numbers all registers hold that are not archived.</summary>
-    public int Count { get; private set; }
+    public int Count => (int)_quotas.UsageOf(Resource.Registers).Count;
 
     void IStateFeature.Sweep(long timeMs) { }
 
     CommandResult IStateFeature.Execute(in CommandView command, Moment now)
     {
         var fields = command.Fields;
-        var clockMs = command.Head.Taken.GetValueOrDefault().ClockMs;
+        var clockMs = command.Head.ClockMs.GetValueOrDefault();
         if (command.Kind == CommandKind.Issue)
         {
             return Issue(IssueRequest.Read(ref fields), clockMs, now);
@@ -43,16 +49,16 @@ public sealed partial class RegisterTable : IStateFeature
         var asked = RegisterCommand.Read(command.Kind, ref fields);
         if (asked is CreateRegisterCommand create)
         {
-            return Create(create);
+            return Create(create, now);
         }
 
         return _sequences.Find(asked.Name) is not { } sequence ? CommandResult.Of(CommandStatus.NotFound)
             : sequence.Register is not { } register ? CommandResult.Of(CommandStatus.NoRegister)
             : asked switch
             {
-                SetFormatCommand set => SetFormat(register, set.Format),
+                SetFormatCommand set => SetFormat(register, set.Format, now),
                 VoidNumberCommand mark => Void(sequence, register, mark, now, clockMs),
-                ClosePeriodCommand close => Close(register, close, clockMs),
+                ClosePeriodCommand close => Close(register, close, now, clockMs),
                 _ => Archive(register, (ArchiveCommand)asked),
             };
     }
@@ -85,26 +91,36 @@ public sealed partial class RegisterTable : IStateFeature
             return CommandResult.Of(status) with { KeyExpiresMs = period?.Row.ClosedMs ?? 0 };
         }
 
-        period ??= register.Begin(begin);
+        var usage = Footprint.Numbers(request.Count, request.Key.Length);
+        if (period is null)
+        {
+            usage = usage.Plus(Footprint.Period(request.Name.Length));
+        }
+
+        if ((CheckQuota(usage, now) ?? _keys.CheckQuota(request.Key, now)) is { } full)
+        {
+            return full;
+        }
+
+        period ??= register.Begin(begin, now);
         var date =
             register.Row.IsChronological && period.Row.LastDate > request.Date ? period.Row.LastDate : request.Date;
         var first = period.Row.Last + 1;
-        register.Give(period, request.Count, date, now.Position, clockMs, request.Key);
-        Count += request.Count;
+        register.Give(period, request.Count, date, now, clockMs, request.Key);
         var expiresMs = request.Key.IsEmpty
             ? 0
-            : _sequences.Keep(sequence, request.Key, new KeyedRequest(request.Count, date), first, now.TimeMs);
+            : _sequences.Keep(sequence, request.Key, new KeyedRequest(request.Count, date), first, now);
         return Given(first, request.Count, expiresMs, period.FormOf(date, register.FormatOf(begin)));
     }
 
-    private CommandStatus WhyNot(long last, Period? period, in IssueRequest request) =>
+    private static CommandStatus WhyNot(long last, Period? period, in IssueRequest request) =>
         period?.Row.ClosedMs > 0 ? CommandStatus.PeriodClosed
         : last >= long.MaxValue - request.Count ? CommandStatus.Exhausted // One stays free, so that there is a next one to speak of.
-        : Count + request.Count > _limits.MaxNumbers ? CommandStatus.RegistersFull
-        : !request.Key.IsEmpty && _keys.IsFull ? CommandStatus.KeysFull
         : CommandStatus.Ok;
 
-    private CommandResult Create(CreateRegisterCommand create)
+    private CommandResult? CheckQuota(Usage more, Moment now) => _quotas.Check(Resource.Registers, now.User, more);
+
+    private CommandResult Create(CreateRegisterCommand create, Moment now)
     {
         var rule = create.Rule;
         if (_sequences.Find(create.Name) is { } sequence)
@@ -126,26 +142,27 @@ public sealed partial class RegisterTable : IStateFeature
             };
         }
 
-        if (
-            _sequences.TryCreate(
-                create.Name,
-                create.Start,
-                step: 1,
-                create.KeyRetentionMs ?? RequestKey.DefaultRetentionMs,
-                out var removed
-            )
-            is not { } added
-        )
+        if (!now.IsAdminOf(create.Name))
         {
-            return CommandResult.Of(CommandStatus.SequencesFull);
+            return CommandResult.Of(CommandStatus.Forbidden);
         }
 
+        var nameLength = create.Name.Length;
+        var periods = new Usage(0, (create.Starts?.Count ?? 0) * Footprint.Period(nameLength).Bytes);
+        var usage = Footprint.Register(nameLength).Plus(Footprint.Format(nameLength, create.Format.Length));
+        if ((_sequences.CheckQuota(nameLength, now) ?? CheckQuota(usage.Plus(periods), now)) is { } full)
+        {
+            return full;
+        }
+
+        var retentionMs = create.KeyRetentionMs ?? RequestKey.DefaultRetentionMs;
+        var added = _sequences.Create(create.Name, create.Start, step: 1, retentionMs, now, out var removed);
         var begun = Add(added, new RegisterRow(create.Name, rule, create.IsChronological));
         begun.SetFormat(new FormatRow(create.Name, From: default, create.Format));
         foreach (var (name, start) in create.Starts ?? Nowhere)
         {
             rule.TryRead(name, out var begin);
-            begun.Begin(begin, start);
+            begun.Begin(begin, now, start);
         }
 
         return SequenceTable.Shown(CommandStatus.Ok, added.View) with
@@ -154,7 +171,7 @@ public sealed partial class RegisterTable : IStateFeature
         };
     }
 
-    private static CommandResult SetFormat(Register register, string format)
+    private CommandResult SetFormat(Register register, string format, Moment now)
     {
         if (register.FormatOf(DateOnly.MaxValue).Text == format)
         {
@@ -176,6 +193,11 @@ public sealed partial class RegisterTable : IStateFeature
             return CommandResult.Of(CommandStatus.FormatsClash);
         }
 
+        if (CheckQuota(Footprint.Format(register.Row.Name.Length, format.Length), now) is { } full)
+        {
+            return full;
+        }
+
         register.SetFormat(new FormatRow(register.Row.Name, register.NextFree, format));
         return CommandResult.Of(CommandStatus.Ok);
     }
@@ -195,19 +217,27 @@ public sealed partial class RegisterTable : IStateFeature
             return Given(id, 1, period.Voids[place].TimeMs, form) with { Status = CommandStatus.NumberVoid };
         }
 
+        if (CheckQuota(Footprint.Void(mark.Name.Length, mark.Reason.Length), now) is { } full)
+        {
+            return full;
+        }
+
         if (TryFindKey(sequence, number.Key, now.TimeMs, out var record) && IsOf(record, register, period, id))
         {
-            if (_keys.IsFull)
+            if (_keys.CheckQuota(number.Key, now) is { } keysFull)
             {
-                return CommandResult.Of(CommandStatus.KeysFull);
+                return keysFull;
             }
 
             // Whoever sends the key again must not make a document of it.
             var (asked, first, _) = record.Read();
-            _sequences.Keep(sequence, number.Key, asked.Voided, first, now.TimeMs);
+            _sequences.Keep(sequence, number.Key, asked.Voided, first, now);
         }
 
-        register.Add(period, new VoidRow(sequence.Row.Name, period.Row.Begin, id, now.Position, clockMs, mark.Reason));
+        register.Add(
+            period,
+            new VoidRow(sequence.Row.Name, period.Row.Begin, id, now.Position, clockMs, mark.Reason, now.Owner)
+        );
         register.SetLastDate(period);
         return Given(id, 1, 0, form);
     }
@@ -222,7 +252,7 @@ public sealed partial class RegisterTable : IStateFeature
             && register.Row.Rule.BeginOf(request.Date) == period.Row.Begin;
     }
 
-    private static CommandResult Close(Register register, ClosePeriodCommand close, long clockMs)
+    private CommandResult Close(Register register, ClosePeriodCommand close, Moment now, long clockMs)
     {
         if (!register.Row.Rule.TryRead(close.Period, out var begin))
         {
@@ -232,7 +262,12 @@ public sealed partial class RegisterTable : IStateFeature
         var period = register.Find(begin);
         if (period?.Row.ClosedMs > 0 != close.IsClosed)
         {
-            register.SetClosed(period ?? register.Begin(begin), close.IsClosed ? Math.Max(clockMs, 1) : 0);
+            if (period is null && CheckQuota(Footprint.Period(close.Name.Length), now) is { } full)
+            {
+                return full;
+            }
+
+            register.SetClosed(period ?? register.Begin(begin, now), close.IsClosed ? Math.Max(clockMs, 1) : 0);
         }
 
         return CommandResult.Of(CommandStatus.Ok);
@@ -241,7 +276,7 @@ public sealed partial class RegisterTable : IStateFeature
     /// <summary>Removes the numbers that were archived, and gives how many; none when one was voided after the archive
     /// was written.</summary>
     /// <remarks>All at once, so that nobody has half of an archive: a full register takes some 50 ms.</remarks>
-    private CommandResult Archive(Register register, ArchiveCommand archive)
+    private static CommandResult Archive(Register register, ArchiveCommand archive)
     {
         var begin = default(DateOnly);
         if (archive.Period.Length > 0 && !register.Row.Rule.TryRead(archive.Period, out begin))
@@ -267,7 +302,6 @@ public sealed partial class RegisterTable : IStateFeature
         }
 
         var removed = periods.Sum(period => register.Archive(period, archive.Position));
-        Count -= removed;
         return CommandResult.Of(CommandStatus.Ok) with { Last = removed };
     }
 
@@ -306,17 +340,17 @@ public sealed partial class RegisterTable : IStateFeature
                     ? 0
                     : Math.Max(0m, each.Value.Id - (decimal)register.LastOf(register.Find(each.Key)))
         );
-        if (missing.Values.Sum() > _limits.MaxNumbers - Count)
+        var missingCount = (long)Math.Min(missing.Values.Sum(), int.MaxValue);
+        if (CheckQuota(Footprint.Numbers(missingCount, keyLength: 0), now) is not null)
         {
             return CommandStatus.RegistersFull;
         }
 
         foreach (var (begin, (date, id)) in above)
         {
-            var period = register.Find(begin) ?? register.Begin(begin);
-            register.Give(period, (int)missing[begin], date, now.Position, timeMs: 0, key: default);
+            var period = register.Find(begin) ?? register.Begin(begin, now);
+            register.Give(period, (int)missing[begin], date, now, timeMs: 0, key: default);
             register.SkipTo(period, id);
-            Count += (int)missing[begin];
         }
 
         foreach (

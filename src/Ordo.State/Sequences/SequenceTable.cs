@@ -15,13 +15,14 @@ public sealed class SequenceTable : IStateFeature
     private readonly ByteWriter _scratch = new();
     private readonly ContentHash _content;
     private readonly StateLimits _limits;
+    private readonly QuotaTable _quotas;
     private readonly KeyStore _keys;
     private readonly RemovedNames _removed = new();
     private readonly HeldSequences _held;
     private Sequence? _lastLoaded;
 
-    internal SequenceTable(ContentHash content, StateLimits limits, KeyStore keys) =>
-        (_content, _limits, _keys, _held) = (content, limits, keys, new HeldSequences(content));
+    internal SequenceTable(ContentHash content, StateLimits limits, QuotaTable quotas, KeyStore keys) =>
+        (_content, _limits, _quotas, _keys, _held) = (content, limits, quotas, keys, new HeldSequences(content));
 
     public int Count => _byName.Count;
 
@@ -40,9 +41,9 @@ public sealed class SequenceTable : IStateFeature
         var request = SequenceRequest.Read(command.Kind, ref fields);
         return command.Kind switch
         {
-            CommandKind.Next => Next(request, command.Head.IsFirstForm, now.TimeMs),
-            CommandKind.CreateSequence => Create(request, command.Head.IsFirstForm),
-            CommandKind.RemoveSequence => Remove(request, command.Head.IsFirstForm, now.Position),
+            CommandKind.Next => Next(request, now),
+            CommandKind.CreateSequence => Create(request, now),
+            CommandKind.RemoveSequence => Remove(request, now.Position),
             CommandKind.Release => Release((ReleaseCommand)request.ToCommand(command.Kind), now),
             _ => SetKeyRetention(request),
         };
@@ -51,11 +52,15 @@ public sealed class SequenceTable : IStateFeature
     /// <summary>
     /// Gives the next ids, or what the key got before. Refusals come first, so that a refused command changes nothing.
     /// </summary>
-    private CommandResult Next(in SequenceRequest request, bool isFirstForm, long timeMs)
+    private CommandResult Next(in SequenceRequest request, Moment now)
     {
         var sequence = _byName.Find(request.Name);
         var keyed = !request.Key.IsEmpty;
-        if (keyed && sequence is { Register: null, Keys: { } keys } && keys.TryFind(request.Key, timeMs, out var known))
+        if (
+            keyed
+            && sequence is { Register: null, Keys: { } keys }
+            && keys.TryFind(request.Key, now.TimeMs, out var known)
+        )
         {
             return AnswerAgain(sequence.Row, known, request);
         }
@@ -70,19 +75,17 @@ public sealed class SequenceTable : IStateFeature
             return refusal;
         }
 
-        if (keyed && _keys.IsFull)
+        if (_keys.CheckQuota(request.Key, now) is { } keysFull)
         {
-            return CommandResult.Of(CommandStatus.KeysFull);
+            return keysFull;
         }
 
-        if (sequence is null && IsFull)
+        if (sequence is null && CheckQuota(request.Name.Length, now) is { } sequencesFull)
         {
-            return CommandResult.Of(CommandStatus.SequencesFull);
+            return sequencesFull;
         }
 
-        sequence ??= Add(
-            SequenceView.Fresh(Encoding.ASCII.GetString(request.Name), 1, 1, DefaultRetentionMs(isFirstForm))
-        );
+        sequence ??= Create(Encoding.ASCII.GetString(request.Name), 1, 1, RequestKey.DefaultRetentionMs, now, out _);
         if (!sequence.Row.TryAdvance(request.Count, out var advanced))
         {
             return CommandResult.Of(CommandStatus.Exhausted);
@@ -91,7 +94,7 @@ public sealed class SequenceTable : IStateFeature
         var first = sequence.Row.Last + advanced.Step;
         _content.Replace(ref sequence.Row, advanced);
         var expiresMs = keyed
-            ? Keep(sequence, request.Key, new KeyedRequest(request.Count, request.CreateIfMissing), first, timeMs)
+            ? Keep(sequence, request.Key, new KeyedRequest(request.Count, request.CreateIfMissing), first, now)
             : 0;
         return Given(advanced.Step, first, request.Count, expiresMs);
     }
@@ -130,13 +133,13 @@ public sealed class SequenceTable : IStateFeature
     /// Creates a sequence, or finds it created just so. A retention that is not asked for may be any: it can be
     /// changed.
     /// </summary>
-    private CommandResult Create(in SequenceRequest request, bool isFirstForm)
+    private CommandResult Create(in SequenceRequest request, Moment now)
     {
-        var retentionMs = request.KeyRetentionMs == 0 ? DefaultRetentionMs(isFirstForm) : request.KeyRetentionMs;
+        var retentionMs = request.KeyRetentionMs == 0 ? RequestKey.DefaultRetentionMs : request.KeyRetentionMs;
         if (_byName.Find(request.Name) is { } sequence)
         {
             var row = sequence.Row;
-            var keepsKeysSo = row.KeyRetentionMs == retentionMs || (request.KeyRetentionMs == 0 && !isFirstForm);
+            var keepsKeysSo = row.KeyRetentionMs == retentionMs || request.KeyRetentionMs == 0;
             var same =
                 row.Start == request.Start && row.Step == request.Step && keepsKeysSo && sequence.Register is null;
             return Shown(same ? CommandStatus.Ok : CommandStatus.Differs, sequence.View) with
@@ -146,35 +149,39 @@ public sealed class SequenceTable : IStateFeature
             };
         }
 
-        return
-            TryCreate(Encoding.ASCII.GetString(request.Name), request.Start, request.Step, retentionMs, out var removed)
-                is { } added
-            ? Shown(CommandStatus.Ok, added.Row) with
-            {
-                First = removed,
-            }
-            : CommandResult.Of(CommandStatus.SequencesFull);
+        var name = Encoding.ASCII.GetString(request.Name);
+        if (!now.IsAdminOf(name))
+        {
+            return CommandResult.Of(CommandStatus.Forbidden);
+        }
+
+        if (CheckQuota(name.Length, now) is { } full)
+        {
+            return full;
+        }
+
+        var added = Create(name, request.Start, request.Step, retentionMs, now, out var removed);
+        return Shown(CommandStatus.Ok, added.Row) with { First = removed };
     }
 
-    /// <summary>Creates a sequence that is not there; null when there is no room.</summary>
+    /// <summary>Returns the result that rejects a command, or null if another sequence fits the quota.</summary>
+    internal CommandResult? CheckQuota(int nameLength, Moment now) =>
+        _quotas.Check(Resource.Sequences, now.User, Footprint.Sequence(nameLength));
+
+    /// <summary>Creates a sequence that does not exist. The caller has checked the quota.</summary>
     /// <param name="removed">
     /// With which id one of this name would have gone on that was removed; 0 when none was.
     /// </param>
-    internal Sequence? TryCreate(string name, long start, long step, long retentionMs, out long removed)
+    internal Sequence Create(string name, long start, long step, long retentionMs, Moment now, out long removed)
     {
         removed = 0;
-        if (IsFull)
-        {
-            return null;
-        }
-
         if (_removed.TryForget(name, out var row))
         {
             _content.Remove(row);
             removed = row.NextId;
         }
 
-        return Add(SequenceView.Fresh(name, start, step, retentionMs));
+        return Add(SequenceView.Fresh(name, start, step, retentionMs) with { Owner = now.Owner });
     }
 
     private CommandResult SetKeyRetention(in SequenceRequest request)
@@ -188,10 +195,8 @@ public sealed class SequenceTable : IStateFeature
         return Shown(CommandStatus.Ok, sequence.View);
     }
 
-    /// <summary>
-    /// Removes a sequence with its keys, and remembers its name unless the command is of the first form.
-    /// </summary>
-    private CommandResult Remove(in SequenceRequest request, bool isFirstForm, ulong position)
+    /// <summary>Removes a sequence with its keys, and remembers its name.</summary>
+    private CommandResult Remove(in SequenceRequest request, ulong position)
     {
         if (_byName.Find(request.Name) is not { } sequence)
         {
@@ -212,11 +217,8 @@ public sealed class SequenceTable : IStateFeature
         sequence.Register?.Drop();
         _content.Remove(sequence.Row);
         _byName.Remove(sequence.Row.Name);
-        if (!isFirstForm)
-        {
-            Remember(new RemovedRow(position, sequence.Row.Name, nextId));
-        }
-
+        _quotas.Refund(Resource.Sequences, sequence.Row.Owner, Footprint.Sequence(sequence.Row.Name.Length));
+        Remember(new RemovedRow(position, sequence.Row.Name, nextId));
         return CommandResult.Of(CommandStatus.Ok);
     }
 
@@ -451,9 +453,6 @@ public sealed class SequenceTable : IStateFeature
 
     private bool IsFull => _byName.Count >= _limits.MaxSequences;
 
-    private static long DefaultRetentionMs(bool isFirstForm) =>
-        isFirstForm ? RequestKey.FirstDefaultRetentionMs : RequestKey.DefaultRetentionMs;
-
     private static CommandResult AnswerAgain(in SequenceView row, KeyRecord known, in SequenceRequest request)
     {
         var (before, _, expiresMs) = known.Read();
@@ -497,11 +496,11 @@ public sealed class SequenceTable : IStateFeature
     /// Keeps a key for the sequence's retention, but never shorter than the one before: the queue is in order of
     /// expiry.
     /// </summary>
-    internal long Keep(Sequence sequence, ReadOnlySpan<byte> key, KeyedRequest asked, long first, long timeMs)
+    internal long Keep(Sequence sequence, ReadOnlySpan<byte> key, KeyedRequest asked, long first, Moment now)
     {
         var keys = sequence.KeysForWriting();
-        var expiresMs = Math.Max(timeMs + sequence.Row.KeyRetentionMs, keys.Count > 0 ? keys.LastExpiryMs : 0);
-        _keys.Add(keys, KeyRecord.Create(_scratch, RecordKind.Key, key, asked, first, expiresMs));
+        var expiresMs = Math.Max(now.TimeMs + sequence.Row.KeyRetentionMs, keys.Count > 0 ? keys.LastExpiryMs : 0);
+        _keys.Add(keys, KeyRecord.Create(_scratch, RecordKind.Key, key, asked, first, expiresMs, now.Owner));
         return expiresMs;
     }
 
@@ -522,7 +521,10 @@ public sealed class SequenceTable : IStateFeature
     /// </summary>
     private Sequence Add(in SequenceView row)
     {
-        if (_byName.Count + _removed.Count >= _limits.MaxSequences)
+        // A removed name needs less memory than the smallest sequence, so it is counted as one.
+        var limit = _quotas.LimitOf(Resource.Sequences);
+        var maxNames = Math.Min(limit.Count, limit.Bytes / Footprint.Sequence(nameLength: 0).Bytes);
+        if (_removed.Count > 0 && _byName.Count + _removed.Count >= maxNames)
         {
             _content.Remove(_removed.ForgetFirst());
         }
@@ -530,6 +532,7 @@ public sealed class SequenceTable : IStateFeature
         var sequence = new Sequence(row);
         _byName.Add(row.Name, sequence);
         _content.Add(row);
+        _quotas.Charge(Resource.Sequences, row.Owner, Footprint.Sequence(row.Name.Length));
         return sequence;
     }
 

@@ -7,6 +7,9 @@ namespace Ordo.State;
 /// <summary>One sequence. Before its first id is given, the last one is start − step.</summary>
 public readonly record struct SequenceView(string Name, long Start, long Step, long Last, long KeyRetentionMs) : IRecord
 {
+    /// <summary>The user whose quota the sequence counts against, or 0.</summary>
+    internal ulong Owner { get; init; }
+
     public static SequenceView Fresh(string name, long start, long step, long keyRetentionMs) =>
         new(name, start, step, start - step, keyRetentionMs);
 
@@ -53,6 +56,7 @@ public readonly record struct SequenceView(string Name, long Start, long Step, l
         writer.UInt64((ulong)Step);
         writer.UInt64((ulong)Last);
         writer.UInt64((ulong)KeyRetentionMs);
+        writer.Var(Owner);
     }
 
     internal static SequenceView Read(ref ByteReader reader)
@@ -64,7 +68,10 @@ public readonly record struct SequenceView(string Name, long Start, long Step, l
             (long)reader.UInt64(),
             (long)reader.UInt64(),
             (long)reader.UInt64()
-        );
+        )
+        {
+            Owner = reader.Var(),
+        };
         if (!SequenceName.IsValid(name) || !row.IsPossible)
         {
             reader.Fail();

@@ -23,6 +23,9 @@ internal sealed class Session(SessionRow row)
 
     public int AnswerCount => _answers.Count;
 
+    /// <summary>What the stored responses count against the owner's quota.</summary>
+    public Usage Responses { get; private set; }
+
     /// <summary>The highest number with an answer. There must be one.</summary>
     public ulong HighestKept => _answers[^1].Number;
 
@@ -43,23 +46,27 @@ internal sealed class Session(SessionRow row)
         _answers.Insert(IndexOf(answer.Number), answer);
         var hash = ContentHash.Of(answer.Bytes, Row.Id);
         AnswersContent += hash;
+        Responses = Responses.Plus(Footprint.Response(answer.Bytes.Length));
         return hash;
     }
 
-    /// <summary>Forgets the answers below a number, and gives how many they were and the sum of their hashes.</summary>
-    public (int Count, ulong Hashes) DropBelow(ulong number)
+    /// <summary>Removes the responses below a request number. Returns their usage and the sum of their hashes.</summary>
+    public (Usage Usage, ulong Hashes) DropBelow(ulong number)
     {
+        Usage usage = default;
         ulong hashes = 0;
         var count = 0;
         while (count < _answers.Count && _answers[count].Number < number)
         {
+            usage = usage.Plus(Footprint.Response(_answers[count].Bytes.Length));
             hashes += ContentHash.Of(_answers[count++].Bytes, Row.Id);
         }
 
         _answers.RemoveRange(0, count);
         AnswersContent -= hashes;
+        Responses = Responses.Minus(usage);
         TrimAfterBurst();
-        return (count, hashes);
+        return (usage, hashes);
     }
 
     public void CopyAnswers(Span<Answer> destination) => CollectionsMarshal.AsSpan(_answers).CopyTo(destination);
@@ -99,7 +106,8 @@ internal sealed class Session(SessionRow row)
 /// <summary>
 /// One session. It was last used at an ordered time in unix milliseconds, and its client awaits number 1 at first.
 /// </summary>
-internal readonly record struct SessionRow(ulong Id, long LastUsedMs, ulong LowestAwaited) : IRecord
+/// <param name="Owner">The user who opened it, or 0. No other user can use or close it.</param>
+internal readonly record struct SessionRow(ulong Id, long LastUsedMs, ulong LowestAwaited, ulong Owner) : IRecord
 {
     public void WriteTo(ByteWriter writer)
     {
@@ -107,11 +115,12 @@ internal readonly record struct SessionRow(ulong Id, long LastUsedMs, ulong Lowe
         writer.UInt64(Id);
         writer.UInt64((ulong)LastUsedMs);
         writer.UInt64(LowestAwaited);
+        writer.Var(Owner);
     }
 
     public static SessionRow Read(ref ByteReader reader)
     {
-        var row = new SessionRow(reader.UInt64(), (long)reader.UInt64(), reader.UInt64());
+        var row = new SessionRow(reader.UInt64(), (long)reader.UInt64(), reader.UInt64(), reader.Var());
         if (row.Id == 0 || row.LastUsedMs < 0 || row.LowestAwaited == 0)
         {
             reader.Fail();

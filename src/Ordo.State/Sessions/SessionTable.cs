@@ -1,6 +1,7 @@
 using System;
 using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
+using System.Linq;
 using Ordo.Machine;
 
 namespace Ordo.State;
@@ -18,13 +19,15 @@ public sealed class SessionTable : IStateFeature
     private readonly ByteWriter _scratch = new();
     private readonly ContentHash _content;
     private readonly StateLimits _limits;
+    private readonly QuotaTable _quotas;
 
-    internal SessionTable(ContentHash content, StateLimits limits) => (_content, _limits) = (content, limits);
+    internal SessionTable(ContentHash content, StateLimits limits, QuotaTable quotas) =>
+        (_content, _limits, _quotas) = (content, limits, quotas);
 
     /// <summary>How many sessions are held, those included that were idle too long and are not swept yet.</summary>
     public int Count => _byId.Count;
 
-    public int AnswerCount { get; private set; }
+    public int AnswerCount => (int)_quotas.UsageOf(Resource.Responses).Count;
 
     /// <summary>
     /// Drops idle sessions, the longest idle first, at most <see cref="StateLimits.SessionsSweptPerCommand"/>.
@@ -44,26 +47,24 @@ public sealed class SessionTable : IStateFeature
     CommandResult IStateFeature.Execute(in CommandView command, Moment now)
     {
         var fields = command.Fields;
-        return SessionCommands.Read(command.Kind, ref fields) is > 0 and var closed
-            ? Close(closed, now.TimeMs)
-            : Open(now);
+        return SessionCommands.Read(command.Kind, ref fields) is > 0 and var closed ? Close(closed, now) : Open(now);
     }
 
     /// <summary>Opens a session named by the position of its command.</summary>
     private CommandResult Open(Moment now)
     {
-        if (_byId.Count >= _limits.MaxSessions)
+        if (_quotas.Check(Resource.Sessions, now.User, Footprint.Session) is { } full)
         {
-            return CommandResult.Of(CommandStatus.SessionsFull);
+            return full;
         }
 
-        Add(new SessionRow(now.Position, now.TimeMs, LowestAwaited: 1));
+        Add(new SessionRow(now.Position, now.TimeMs, LowestAwaited: 1, now.Owner));
         return CommandResult.Of(CommandStatus.Ok) with { SessionId = now.Position };
     }
 
-    private CommandResult Close(ulong id, long timeMs)
+    private CommandResult Close(ulong id, Moment now)
     {
-        if (!TryFindLive(id, timeMs, out var session))
+        if (!TryFindLive(id, now, out var session))
         {
             return CommandResult.Of(CommandStatus.SessionUnknown);
         }
@@ -75,16 +76,16 @@ public sealed class SessionTable : IStateFeature
     /// <summary>
     /// Gives the session of a request that is to be executed; or null, and the answer it got before or the refusal.
     /// </summary>
-    internal Session? Admit(in SessionPlace request, ulong digest, long timeMs, out CommandResult answer)
+    internal Session? Admit(in SessionPlace request, ulong digest, Moment now, out CommandResult answer)
     {
-        if (!TryFindLive(request.SessionId, timeMs, out var session))
+        if (!TryFindLive(request.SessionId, now, out var session))
         {
             answer = CommandResult.Of(CommandStatus.SessionUnknown);
             return null;
         }
 
         var refusal = Refusal(session, request);
-        Use(session, timeMs, refusal == CommandStatus.None ? request.LowestAwaited : 0);
+        Use(session, now.TimeMs, refusal == CommandStatus.None ? request.LowestAwaited : 0);
         if (refusal == CommandStatus.None && session.TryFind(request.Number, out var kept))
         {
             answer = kept.For(digest);
@@ -92,9 +93,14 @@ public sealed class SessionTable : IStateFeature
             return null;
         }
 
-        if (refusal == CommandStatus.None && AnswerCount >= _limits.MaxAnswers)
+        // The size of the response is not known before the command runs, so it can exceed the quota by one record.
+        if (
+            refusal == CommandStatus.None
+            && _quotas.Check(Resource.Responses, now.User, Footprint.Response(recordLength: 0)) is { } full
+        )
         {
-            refusal = CommandStatus.AnswersFull;
+            answer = full;
+            return null;
         }
 
         answer = CommandResult.Of(refusal);
@@ -106,8 +112,7 @@ public sealed class SessionTable : IStateFeature
     {
         if (session.Place is not null)
         {
-            _content.Add(session.Keep(Answer.Create(_scratch, number, digest, result)));
-            AnswerCount++;
+            Store(session, Answer.Create(_scratch, number, digest, result));
         }
     }
 
@@ -126,11 +131,12 @@ public sealed class SessionTable : IStateFeature
     }
 
     /// <summary>What a session keeps under one of its numbers, if it was not idle too long.</summary>
-    internal bool TryFindAnswer(ulong id, ulong number, long timeMs, out Answer answer)
+    internal bool TryFindAnswer(ulong id, ulong number, Moment now, out Answer answer)
     {
         answer = default;
         return _byId.TryGetValue(id, out var session)
-            && !IsIdle(session, timeMs)
+            && session.Row.Owner == now.Owner
+            && !IsIdle(session, now.TimeMs)
             && session.TryFind(number, out answer);
     }
 
@@ -204,10 +210,18 @@ public sealed class SessionTable : IStateFeature
             return false;
         }
 
-        _content.Add(session.Keep(answer));
-        AnswerCount++;
+        Store(session, answer);
         return true;
     }
+
+    private void Store(Session session, Answer answer)
+    {
+        _content.Add(session.Keep(answer));
+        _quotas.Charge(Resource.Responses, session.Row.Owner, Footprint.Response(answer.Bytes.Length));
+    }
+
+    /// <summary>Ends the sessions of one user, or those without a user if the owner is 0.</summary>
+    internal void EndAllOf(ulong owner) => _byUse.Where(session => session.Row.Owner == owner).ToList().ForEach(End);
 
     /// <summary>Ends all sessions.</summary>
     internal void Clear()
@@ -230,15 +244,15 @@ public sealed class SessionTable : IStateFeature
         return request.IsOutsideWindow ? CommandStatus.SessionWindow : CommandStatus.None;
     }
 
-    /// <summary>Finds a session; one that was idle too long but is not swept yet is ended now.</summary>
-    private bool TryFindLive(ulong id, long timeMs, [NotNullWhen(true)] out Session? session)
+    /// <summary>Finds a session of the command's user. A session that has been idle too long ends now.</summary>
+    private bool TryFindLive(ulong id, Moment now, [NotNullWhen(true)] out Session? session)
     {
-        if (!_byId.TryGetValue(id, out session))
+        if (!_byId.TryGetValue(id, out session) || session.Row.Owner != now.Owner)
         {
             return false;
         }
 
-        if (!IsIdle(session, timeMs))
+        if (!IsIdle(session, now.TimeMs))
         {
             return true;
         }
@@ -257,9 +271,9 @@ public sealed class SessionTable : IStateFeature
             LowestAwaited = Math.Max(session.Row.LowestAwaited, lowestAwaited),
         };
         _content.Replace(ref session.Row, row);
-        var (count, hashes) = session.DropBelow(row.LowestAwaited);
+        var (dropped, hashes) = session.DropBelow(row.LowestAwaited);
         _content.Remove(hashes);
-        AnswerCount -= count;
+        _quotas.Refund(Resource.Responses, row.Owner, dropped);
         if (session.Place is { Next: not null } place)
         {
             _byUse.Remove(place);
@@ -273,13 +287,15 @@ public sealed class SessionTable : IStateFeature
         _byId.Add(row.Id, session);
         session.Place = _byUse.AddLast(session);
         _content.Add(row);
+        _quotas.Charge(Resource.Sessions, row.Owner, Footprint.Session);
     }
 
     private void End(Session session)
     {
         _content.Remove(session.Row);
         _content.Remove(session.AnswersContent);
-        AnswerCount -= session.AnswerCount;
+        _quotas.Refund(Resource.Responses, session.Row.Owner, session.Responses);
+        _quotas.Refund(Resource.Sessions, session.Row.Owner, Footprint.Session);
         _byId.Remove(session.Row.Id);
         _byUse.Remove(session.Place!);
         session.Place = null;

@@ -15,15 +15,16 @@ public readonly record struct StoredMessage(
     bool Skipped
 )
 {
-    /// <summary>What a record takes at most besides type and data: kind, offset and two times.</summary>
-    internal const int MaxHeadBytes = 1 + 9 + 7 + 7;
+    /// <summary>What a record takes at most besides type and data: kind, offset, two times and owner.</summary>
+    internal const int MaxHeadBytes = 1 + 9 + 7 + 7 + 8;
 
-    /// <summary>Writes a record: kind, offset, the member's clock, the ordered time, type and data.</summary>
+    /// <summary>Writes a record: kind, offset, the member's clock, the ordered time, owner, type and data.</summary>
     internal static void Write(
         ByteWriter writer,
         long offset,
         long clockMs,
         long timeMs,
+        ulong owner,
         ReadOnlySpan<byte> type,
         ReadOnlySpan<byte> data
     )
@@ -32,6 +33,7 @@ public readonly record struct StoredMessage(
         writer.Var((ulong)offset);
         writer.Var((ulong)clockMs);
         writer.Var((ulong)timeMs);
+        writer.Var(owner);
         writer.Blob(type);
         writer.Raw(data);
     }
@@ -41,7 +43,8 @@ public readonly record struct StoredMessage(
         var fields = Fields(record.Span);
         var offset = (long)fields.Var();
         var clockMs = (long)fields.Var();
-        fields.Var();
+        fields.Var(); // The cluster time.
+        fields.Var(); // The owner.
         var type = fields.Blob();
         return new StoredMessage(offset, clockMs, TextOf(type), record[^fields.Remaining..], skipped);
     }
@@ -55,14 +58,25 @@ public readonly record struct StoredMessage(
         return (long)fields.Var();
     }
 
+    /// <summary>Returns the user whose quota a message counts against, or 0.</summary>
+    internal static ulong OwnerOf(ReadOnlySpan<byte> record)
+    {
+        var fields = Fields(record);
+        fields.Var();
+        fields.Var();
+        fields.Var();
+        return fields.Var();
+    }
+
     /// <summary>The offset of a record out of an image; 0 when it is no message.</summary>
     internal static long CheckedOffset(ReadOnlySpan<byte> record)
     {
         var fields = Fields(record);
         var offset = (long)fields.Var();
+        var hasValidTimes = fields.Var() <= CommandCodec.MaxTimeMs && fields.Var() <= CommandCodec.MaxTimeMs;
+        fields.Var(); // The owner.
         var isGood =
-            fields.Var() <= CommandCodec.MaxTimeMs
-            && fields.Var() <= CommandCodec.MaxTimeMs
+            hasValidTimes
             && TopicRules.IsType(fields.Blob())
             && !fields.Failed
             && fields.Remaining <= TopicRules.MaxMessageBytes;

@@ -1,4 +1,5 @@
 using System;
+using System.Buffers.Binary;
 using System.Collections.Generic;
 using System.Linq;
 using System.Text;
@@ -14,8 +15,13 @@ internal sealed class Topic(TopicRow row)
 
     public RecordLog Messages { get; } = new();
 
-    /// <summary>The places of its readers by their names: the offsets that they read next.</summary>
-    public SortedDictionary<string, long> Readers { get; } = new(StringComparer.Ordinal);
+    /// <summary>Its consumers, by name.</summary>
+    public SortedDictionary<string, Consumer> Readers { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>
+    /// The bytes of its messages and checkpoints, by owner. Removing the topic refunds them without reading each one.
+    /// </summary>
+    public Dictionary<ulong, long> BytesByOwner { get; } = [];
 
     /// <summary>The offsets that replicas leave out.</summary>
     public SortedSet<long> Skipped { get; } = [];
@@ -57,13 +63,20 @@ internal sealed class Topic(TopicRow row)
     private static string KeysOf(string name) => "/" + name;
 }
 
+/// <summary>The stored cursor of a consumer.</summary>
+/// <param name="Next">The offset that the consumer reads next.</param>
+/// <param name="Owner">The user whose quota the consumer counts against, or 0.</param>
+internal readonly record struct Consumer(long Next, ulong Owner);
+
 /// <summary>
 /// A state of a user's, which stands for all messages up to <see cref="Offset"/>; 0 while its parts are coming.
 /// </summary>
 internal sealed record Checkpoint(ulong Upload, long Offset)
 {
-    /// <summary>What stands before the data of a part: kind, upload and number.</summary>
-    public const int HeadBytes = 1 + sizeof(ulong) + sizeof(uint);
+    /// <summary>What stands before the data of a part: kind, upload, number and owner.</summary>
+    public const int HeadBytes = OwnerAt + sizeof(ulong);
+
+    private const int OwnerAt = 1 + sizeof(ulong) + sizeof(uint);
 
     /// <summary>Its parts in their order, as records.</summary>
     public List<byte[]> Records { get; init; } = [];
@@ -86,12 +99,16 @@ internal sealed record Checkpoint(ulong Upload, long Offset)
         return hash;
     }
 
-    public static byte[] RecordOf(ByteWriter scratch, ulong upload, int part, ReadOnlySpan<byte> data)
+    /// <summary>Returns the user whose quota a part counts against, or 0.</summary>
+    public static ulong OwnerOf(byte[] record) => BinaryPrimitives.ReadUInt64LittleEndian(record.AsSpan(OwnerAt));
+
+    public static byte[] RecordOf(ByteWriter scratch, ulong upload, int part, ulong owner, ReadOnlySpan<byte> data)
     {
         scratch.Clear();
         scratch.Byte((byte)RecordKind.CheckpointPart);
         scratch.UInt64(upload);
         scratch.UInt32((uint)part);
+        scratch.UInt64(owner);
         scratch.Raw(data);
         return scratch.ToArray();
     }
@@ -103,7 +120,7 @@ internal sealed record Checkpoint(ulong Upload, long Offset)
 /// <param name="First">
 /// The first message that is kept, or the next one that comes: a publication alone does not change it.
 /// </param>
-internal readonly record struct TopicRow(string Name, ulong Id, long First, TopicLimits Limits) : IRecord
+internal readonly record struct TopicRow(string Name, ulong Id, long First, TopicLimits Limits, ulong Owner) : IRecord
 {
     public void WriteTo(ByteWriter writer)
     {
@@ -116,6 +133,7 @@ internal readonly record struct TopicRow(string Name, ulong Id, long First, Topi
         writer.UInt64((ulong)Limits.MaxBytes);
         writer.UInt64((ulong)Limits.MaxAgeMs);
         writer.Bool(Limits.OnlyCovered);
+        writer.Var(Owner);
     }
 
     public static TopicRow Read(ref ByteReader reader)
@@ -125,7 +143,8 @@ internal readonly record struct TopicRow(string Name, ulong Id, long First, Topi
             Encoding.ASCII.GetString(name),
             reader.UInt64(),
             (long)reader.UInt64(),
-            new TopicLimits((long)reader.UInt64(), (long)reader.UInt64(), (long)reader.UInt64(), reader.Bool())
+            new TopicLimits((long)reader.UInt64(), (long)reader.UInt64(), (long)reader.UInt64(), reader.Bool()),
+            reader.Var()
         );
         if (!SequenceName.IsValid(name) || row.Id == 0 || row.First < 1 || row.Limits.Check() is not null)
         {

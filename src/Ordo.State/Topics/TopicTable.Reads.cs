@@ -84,7 +84,10 @@ public sealed partial class TopicTable
             topic.Bytes,
             topic.Row.Limits,
             topic.Checkpoints.Count > 0 ? topic.Checkpoints[^1].Offset : 0,
-            new SortedDictionary<string, long>(topic.Readers, StringComparer.Ordinal)
+            new SortedDictionary<string, long>(
+                topic.Readers.ToDictionary(each => each.Key, each => each.Value.Next),
+                StringComparer.Ordinal
+            )
         );
 
     bool IStateFeature.TryFindAnswer(Command command, ulong digest, long timeMs, out CommandResult result)
@@ -161,7 +164,7 @@ public sealed partial class TopicTable
 
         Add(topic, ContentHash.Of(record, topic.Seed));
         topic.Messages.Add(record);
-        Bytes += record.Length;
+        AddBytes(topic, StoredMessage.OwnerOf(record), record.Length);
         if (isFirst)
         {
             Schedule(topic);
@@ -187,12 +190,16 @@ public sealed partial class TopicTable
 
     private bool TryLoadReader(Topic topic, ref ByteReader fields)
     {
-        var (name, next) = (fields.Text(), (long)fields.UInt64());
+        var name = fields.Text();
+        var consumer = new Consumer((long)fields.UInt64(), fields.Var());
         var fits =
-            !fields.Failed && TopicRules.CheckReader(name) is null && next > 0 && topic.Readers.TryAdd(name, next);
+            !fields.Failed
+            && TopicRules.CheckReader(name) is null
+            && consumer.Next > 0
+            && !topic.Readers.ContainsKey(name);
         if (fits)
         {
-            Add(topic, HashOf(topic, name, next));
+            AddConsumer(topic, name, consumer);
         }
 
         return fits;
@@ -212,6 +219,7 @@ public sealed partial class TopicTable
     private bool TryLoadPart(Topic topic, ReadOnlySpan<byte> record, ref ByteReader fields)
     {
         var (upload, part) = (fields.UInt64(), fields.UInt32());
+        fields.UInt64(); // The owner.
         fields.Raw(fields.Remaining);
         var fits =
             !fields.Failed

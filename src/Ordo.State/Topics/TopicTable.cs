@@ -1,6 +1,7 @@
 using System;
 using System.Collections.Generic;
 using System.Linq;
+using System.Runtime.InteropServices;
 using System.Text;
 using Ordo.Machine;
 
@@ -9,22 +10,34 @@ namespace Ordo.State;
 /// <summary>All topics, and what each command does to them. What readers ask stands in the other half.</summary>
 public sealed partial class TopicTable : IStateFeature
 {
+    /// <summary>
+    /// Checkpoints may exceed the quota by this much. A checkpoint allows messages to be trimmed, so it must still fit
+    /// when messages use the whole quota.
+    /// </summary>
+    private const int CheckpointExtraPercent = 25;
+
     private readonly Names<Topic> _topics = new();
     private readonly SortedSet<Due> _aging = []; // Topics whose first message goes by its age, the next one first.
     private readonly SortedSet<string> _covered = new(StringComparer.Ordinal); // Topics whose first message may go to make room.
     private readonly ByteWriter _scratch = new();
     private readonly ContentHash _content;
     private readonly StateLimits _limits;
+    private readonly QuotaTable _quotas;
     private readonly KeyStore _keys;
     private readonly HashSet<string> _changed;
 
-    internal TopicTable(ContentHash content, StateLimits limits, KeyStore keys, HashSet<string> changed) =>
-        (_content, _limits, _keys, _changed) = (content, limits, keys, changed);
+    internal TopicTable(
+        ContentHash content,
+        StateLimits limits,
+        QuotaTable quotas,
+        KeyStore keys,
+        HashSet<string> changed
+    ) => (_content, _limits, _quotas, _keys, _changed) = (content, limits, quotas, keys, changed);
 
     public int Count => _topics.Count;
 
     /// <summary>What all topics take, in bytes.</summary>
-    public long Bytes { get; private set; }
+    public long Bytes => _quotas.UsageOf(Resource.Messages).Bytes;
 
     void IStateFeature.Sweep(long timeMs)
     {
@@ -43,10 +56,10 @@ public sealed partial class TopicTable : IStateFeature
     {
         var fields = command.Fields;
         var request = TopicRequest.Read(command.Kind, ref fields);
-        var taken = command.Head.Taken.GetValueOrDefault();
         if (command.Kind == CommandKind.Publish)
         {
-            return Publish(request, request.Key.IsEmpty ? 0 : Answer.DigestOf(command.Body), taken, now);
+            var digest = request.Key.IsEmpty ? 0 : Answer.DigestOf(command.Body);
+            return Publish(request, digest, command.Head.ClockMs.GetValueOrDefault(), now);
         }
 
         if (command.Kind == CommandKind.SetTopic)
@@ -54,18 +67,19 @@ public sealed partial class TopicTable : IStateFeature
             return Set(request, now);
         }
 
-        return _topics.Find(request.Name) is not { } topic || (request.Id != 0 && request.Id != topic.Row.Id)
-            ? CommandResult.Of(CommandStatus.NotFound)
-            : CommandResult.Of(
-                command.Kind switch
-                {
-                    CommandKind.RemoveTopic => Remove(topic),
-                    CommandKind.MoveReader => Move(topic, request),
-                    CommandKind.SkipMessage => Skip(topic, request.Offset),
-                    CommandKind.CheckpointPart => AddPart(topic, request, taken.TopicRoom),
-                    _ => Seal(topic, request, now.TimeMs),
-                }
-            );
+        if (_topics.Find(request.Name) is not { } topic || (request.Id != 0 && request.Id != topic.Row.Id))
+        {
+            return CommandResult.Of(CommandStatus.NotFound);
+        }
+
+        return command.Kind switch
+        {
+            CommandKind.RemoveTopic => CommandResult.Of(Remove(topic)),
+            CommandKind.MoveReader => Move(topic, request, now),
+            CommandKind.SkipMessage => CommandResult.Of(Skip(topic, request.Offset)),
+            CommandKind.CheckpointPart => AddPart(topic, request, now),
+            _ => CommandResult.Of(Seal(topic, request, now.TimeMs)),
+        };
     }
 
     /// <summary>
@@ -80,7 +94,7 @@ public sealed partial class TopicTable : IStateFeature
     }
 
     /// <summary>Appends messages, or tells what the key got before. Refusals come first.</summary>
-    private CommandResult Publish(in TopicRequest request, ulong digest, Taken taken, Moment now)
+    private CommandResult Publish(in TopicRequest request, ulong digest, long clockMs, Moment now)
     {
         var topic = _topics.Find(request.Name);
         if (topic?.Keys is { } keys && !request.Key.IsEmpty && keys.TryFind(request.Key, now.TimeMs, out var known))
@@ -98,19 +112,17 @@ public sealed partial class TopicTable : IStateFeature
             return CommandResult.Of(CommandStatus.NotFound);
         }
 
-        if (!request.Key.IsEmpty && _keys.IsFull)
+        var full = _keys.CheckQuota(request.Key, now)
+            ?? (topic is null ? CheckTopicQuota(request.Name.Length, now) : null)
+            ?? ReserveForMessages(topic, request, now);
+        if (full is { } rejection)
         {
-            return CommandResult.Of(CommandStatus.KeysFull);
+            return rejection;
         }
 
-        if ((topic is null && Count >= _limits.MaxTopics) || !MakeRoom(topic, request, taken.TopicRoom, now.TimeMs))
-        {
-            return CommandResult.Of(CommandStatus.TopicsFull);
-        }
-
-        topic ??= Add(new TopicRow(Encoding.ASCII.GetString(request.Name), now.Position, First: 1, default));
+        topic ??= Add(new TopicRow(Encoding.ASCII.GetString(request.Name), now.Position, First: 1, default, now.Owner));
         var first = topic.Messages.Next;
-        Append(topic, request, taken.ClockMs, now.TimeMs);
+        Append(topic, request, clockMs, now);
         var excess = Excess(topic, 0, 0, now.TimeMs).Messages;
         if (excess > 0 || topic.Messages.Count == request.Count)
         {
@@ -123,11 +135,14 @@ public sealed partial class TopicTable : IStateFeature
             First = first,
             Last = topic.Last,
             Step = 1,
-            KeyExpiresMs = Keep(topic, request.Key, digest, first, now.TimeMs),
+            KeyExpiresMs = Keep(topic, request.Key, digest, first, now),
         };
     }
 
-    private void Append(Topic topic, in TopicRequest request, long clockMs, long timeMs)
+    private CommandResult? CheckTopicQuota(int nameLength, Moment now) =>
+        _quotas.Check(Resource.Topics, now.User, Footprint.Topic(nameLength));
+
+    private void Append(Topic topic, in TopicRequest request, long clockMs, Moment now)
     {
         var reader = new ByteReader(request.Content);
         var before = topic.Messages.Bytes;
@@ -135,12 +150,12 @@ public sealed partial class TopicTable : IStateFeature
         {
             TopicRequest.ReadMessage(ref reader, out var type, out var data);
             _scratch.Clear();
-            StoredMessage.Write(_scratch, topic.Messages.Next, clockMs, timeMs, type, data);
+            StoredMessage.Write(_scratch, topic.Messages.Next, clockMs, now.TimeMs, now.Owner, type, data);
             Add(topic, ContentHash.Of(_scratch.Written, topic.Seed));
             topic.Messages.Add(_scratch.Written);
         }
 
-        Bytes += topic.Messages.Bytes - before;
+        AddBytes(topic, now.Owner, topic.Messages.Bytes - before);
         _changed.Add(topic.Row.Name);
     }
 
@@ -149,15 +164,15 @@ public sealed partial class TopicTable : IStateFeature
     /// </summary>
     private CommandResult Set(in TopicRequest request, Moment now)
     {
+        var name = Encoding.ASCII.GetString(request.Name);
+        if (request.Flag && !now.IsAdminOf(name))
+        {
+            return CommandResult.Of(CommandStatus.Forbidden);
+        }
+
         if (_topics.Find(request.Name) is not { } topic)
         {
-            if (request.Flag || Count >= _limits.MaxTopics)
-            {
-                return CommandResult.Of(request.Flag ? CommandStatus.NotFound : CommandStatus.TopicsFull);
-            }
-
-            Add(new TopicRow(Encoding.ASCII.GetString(request.Name), now.Position, First: 1, request.Limits));
-            return CommandResult.Of(CommandStatus.Ok);
+            return request.Flag ? CommandResult.Of(CommandStatus.NotFound) : Create(name, request.Limits, now);
         }
 
         if (!request.Flag)
@@ -173,6 +188,24 @@ public sealed partial class TopicTable : IStateFeature
         return CommandResult.Of(CommandStatus.Ok) with { Existed = true };
     }
 
+    private CommandResult Create(string name, TopicLimits limits, Moment now)
+    {
+        // The write permission is enough for the topic of a replica. That topic trims only what a checkpoint covers,
+        // and a writer can already create topics by publishing, and save checkpoints.
+        if (!limits.OnlyCovered && !now.IsAdminOf(name))
+        {
+            return CommandResult.Of(CommandStatus.Forbidden);
+        }
+
+        if (CheckTopicQuota(name.Length, now) is { } full)
+        {
+            return full;
+        }
+
+        Add(new TopicRow(name, now.Position, First: 1, limits, now.Owner));
+        return CommandResult.Of(CommandStatus.Ok);
+    }
+
     private CommandStatus Remove(Topic topic)
     {
         if (topic.Keys is { } keys)
@@ -182,7 +215,17 @@ public sealed partial class TopicTable : IStateFeature
 
         _content.Remove(topic.Row);
         _content.Remove(topic.Content);
-        Bytes -= topic.Bytes;
+        _quotas.Refund(Resource.Topics, topic.Row.Owner, Footprint.Topic(topic.Row.Name.Length));
+        foreach (var (owner, bytes) in topic.BytesByOwner)
+        {
+            _quotas.Refund(Resource.Messages, owner, Footprint.Messages(bytes));
+        }
+
+        foreach (var (name, consumer) in topic.Readers)
+        {
+            _quotas.Refund(Resource.Consumers, consumer.Owner, Footprint.Consumer(name.Length));
+        }
+
         _covered.Remove(topic.Row.Name);
         if (topic.Due is { } due)
         {
@@ -194,35 +237,47 @@ public sealed partial class TopicTable : IStateFeature
         return CommandStatus.Ok;
     }
 
-    private CommandStatus Move(Topic topic, in TopicRequest request)
+    /// <summary>Creates a consumer, moves its cursor, or removes it if the offset is 0.</summary>
+    private CommandResult Move(Topic topic, in TopicRequest request, Moment now)
     {
         var name = Encoding.ASCII.GetString(request.Reader);
-        var isKnown = topic.Readers.TryGetValue(name, out var next);
-        if (
-            !isKnown && (request.Offset == 0 || _topics.All.Sum(static each => each.Readers.Count) >= _limits.MaxTopics)
-        )
+        if (!topic.Readers.TryGetValue(name, out var consumer))
         {
-            return request.Offset == 0 ? CommandStatus.NoMessage : CommandStatus.TopicsFull;
+            if (request.Offset == 0)
+            {
+                return CommandResult.Of(CommandStatus.NoMessage);
+            }
+
+            if (_quotas.Check(Resource.Consumers, now.User, Footprint.Consumer(name.Length)) is { } full)
+            {
+                return full;
+            }
+
+            AddConsumer(topic, name, new Consumer(request.Offset, now.Owner));
+            return CommandResult.Of(CommandStatus.Ok);
         }
 
-        if (isKnown && !request.Flag && request.Offset <= next && request.Offset > 0)
+        if (!request.Flag && request.Offset <= consumer.Next && request.Offset > 0)
         {
-            return CommandStatus.Ok; // A confirmation that came late.
+            return CommandResult.Of(CommandStatus.Ok); // An acknowledgment that arrived late.
         }
 
-        if (isKnown)
-        {
-            topic.Readers.Remove(name);
-            Remove(topic, HashOf(topic, name, next));
-        }
-
+        topic.Readers.Remove(name);
+        Remove(topic, HashOf(topic, name, consumer));
+        _quotas.Refund(Resource.Consumers, consumer.Owner, Footprint.Consumer(name.Length));
         if (request.Offset > 0)
         {
-            topic.Readers.Add(name, request.Offset);
-            Add(topic, HashOf(topic, name, request.Offset));
+            AddConsumer(topic, name, consumer with { Next = request.Offset });
         }
 
-        return CommandStatus.Ok;
+        return CommandResult.Of(CommandStatus.Ok);
+    }
+
+    private void AddConsumer(Topic topic, string name, Consumer consumer)
+    {
+        topic.Readers.Add(name, consumer);
+        Add(topic, HashOf(topic, name, consumer));
+        _quotas.Charge(Resource.Consumers, consumer.Owner, Footprint.Consumer(name.Length));
     }
 
     private CommandStatus Skip(Topic topic, long offset)
@@ -246,23 +301,33 @@ public sealed partial class TopicTable : IStateFeature
         return CommandStatus.Ok;
     }
 
-    private CommandStatus AddPart(Topic topic, in TopicRequest request, long room)
+    private CommandResult AddPart(Topic topic, in TopicRequest request, Moment now)
     {
         var coming = request.Count == 0 ? null : topic.Upload;
         if (request.Count > 0 && (coming?.Upload != request.Upload || coming.Records.Count != request.Count))
         {
-            return CommandStatus.CheckpointLost;
+            return CommandResult.Of(CommandStatus.CheckpointLost);
         }
 
-        var bytes = Checkpoint.HeadBytes + request.Content.Length;
-        var freed = coming is null && topic.Upload is { } before ? before.Bytes : 0;
-        var reserve = room / 4; // For checkpoints alone: one lets messages go, and must find room when they have taken all of it.
+        long bytes = Checkpoint.HeadBytes + request.Content.Length;
+        if ((coming?.Bytes ?? 0) + bytes > TopicRules.MaxCheckpointBytes + TopicRules.MaxPartBytes)
+        {
+            return CommandResult.Of(CommandStatus.MessagesFull);
+        }
+
+        if (coming is null && topic.Upload is { } abandoned)
+        {
+            // Part 0 replaces the unfinished upload, which frees the parts that this user sent.
+            bytes -= abandoned.Records.Where(part => Checkpoint.OwnerOf(part) == now.Owner).Sum(part => part.Length);
+        }
+
+        // Trimming covered messages comes first. Only what still does not fit may exceed the quota.
         if (
-            (coming?.Bytes ?? 0) + bytes > TopicRules.MaxCheckpointBytes + TopicRules.MaxPartBytes
-            || !(MakeRoom(topic, bytes - freed, room) || MakeRoom(topic, bytes - freed, room + reserve))
+            Reserve(topic, bytes, now) is not null
+            && _quotas.Check(Resource.Messages, now.User, Footprint.Messages(bytes), CheckpointExtraPercent) is { } full
         )
         {
-            return CommandStatus.TopicsFull;
+            return full;
         }
 
         if (coming is null)
@@ -270,15 +335,16 @@ public sealed partial class TopicTable : IStateFeature
             DropUpload(topic);
         }
 
-        AddPart(topic, request.Upload, Checkpoint.RecordOf(_scratch, request.Upload, request.Count, request.Content));
-        return CommandStatus.Ok;
+        var record = Checkpoint.RecordOf(_scratch, request.Upload, request.Count, now.Owner, request.Content);
+        AddPart(topic, request.Upload, record);
+        return CommandResult.Of(CommandStatus.Ok);
     }
 
     private void AddPart(Topic topic, ulong upload, byte[] record)
     {
         topic.Upload ??= new Checkpoint(upload, Offset: 0);
         Add(topic, topic.Upload.Add(record, topic.Seed));
-        Bytes += record.Length;
+        AddBytes(topic, Checkpoint.OwnerOf(record), record.Length);
     }
 
     private CommandStatus Seal(Topic topic, in TopicRequest request, long timeMs)
@@ -310,7 +376,7 @@ public sealed partial class TopicTable : IStateFeature
             var oldest = topic.Checkpoints[0];
             topic.Checkpoints.RemoveAt(0);
             Remove(topic, oldest.Content + HashOf(topic, oldest));
-            Bytes -= oldest.Bytes;
+            Refund(topic, oldest);
         }
 
         LetGo(topic, Excess(topic, 0, 0, timeMs).Messages);
@@ -330,7 +396,7 @@ public sealed partial class TopicTable : IStateFeature
         if (topic.Upload is { } upload)
         {
             Remove(topic, upload.Content);
-            Bytes -= upload.Bytes;
+            Refund(topic, upload);
             topic.Upload = null;
         }
     }
@@ -369,35 +435,84 @@ public sealed partial class TopicTable : IStateFeature
         return (count, bytes);
     }
 
-    /// <summary>Sees that there is room for a publication. What the limits let go for it counts as gone.</summary>
-    private bool MakeRoom(Topic? topic, in TopicRequest request, long room, long timeMs)
+    /// <summary>Checks that new messages fit the quota. What retention would trim for them counts as free.</summary>
+    /// <returns>The result that rejects the command, or null if the messages fit.</returns>
+    private CommandResult? ReserveForMessages(Topic? topic, in TopicRequest request, Moment now)
     {
-        var (messages, freed) = topic is null ? default : Excess(topic, request.Count, request.Content.Length, timeMs);
-        if (topic?.Checkpoints.Count > 0)
+        long bytes = request.Content.Length + (request.Count * StoredMessage.MaxHeadBytes);
+        if (topic is null)
         {
-            LetGo(topic, messages); // A checkpoint covers them, so that they may go even if there is no room then.
-            freed = 0;
+            return Reserve(topic, bytes, now);
         }
 
-        return MakeRoom(topic, request.Content.Length + (request.Count * StoredMessage.MaxHeadBytes) - freed, room);
-    }
-
-    /// <summary>
-    /// Sees that there is room for more bytes. For it messages go that a checkpoint covers, those of this topic first.
-    /// </summary>
-    private bool MakeRoom(Topic? topic, long bytes, long room)
-    {
-        while (Bytes + bytes > room && _covered.Min is { } first)
+        var (excess, freed) = Excess(topic, request.Count, request.Content.Length, now.TimeMs);
+        if (topic.Checkpoints.Count > 0)
         {
-            _topics.TryGet(
-                topic is not null && _covered.Contains(topic.Row.Name) ? topic.Row.Name : first,
-                out var next
-            );
-            LetGo(next!, 1);
+            LetGo(topic, excess); // A checkpoint covers them, so they may be trimmed even if the command is rejected.
+            return Reserve(topic, bytes, now);
         }
 
-        return Bytes + bytes <= room;
+        // Trimming another user's messages frees the cluster's quota, but not this user's share.
+        var ownBytes = bytes - BytesOwnedBy(now.Owner, topic, excess);
+        if (_quotas.CheckUser(Resource.Messages, now.User, Footprint.Messages(ownBytes)) is { } full)
+        {
+            return full;
+        }
+
+        return Reserve(topic, bytes - freed, now with { User = null });
     }
+
+    /// <summary>Returns the bytes that an owner has among the oldest messages of a topic.</summary>
+    private static long BytesOwnedBy(ulong owner, Topic topic, int messageCount)
+    {
+        long bytes = 0;
+        for (var offset = topic.Messages.First; offset < topic.Messages.First + messageCount; offset++)
+        {
+            var record = topic.Messages[offset].Span;
+            bytes += StoredMessage.OwnerOf(record) == owner ? record.Length : 0;
+        }
+
+        return bytes;
+    }
+
+    /// <summary>Trims messages that a checkpoint covers until more bytes fit the quota.</summary>
+    /// <remarks>
+    /// This topic is trimmed first. Other topics are trimmed only for the cluster's quota, never for a user's share.
+    /// </remarks>
+    /// <returns>The result that rejects the command, or null if the bytes fit.</returns>
+    private CommandResult? Reserve(Topic? topic, long bytes, Moment now)
+    {
+        while (_quotas.Check(Resource.Messages, now.User, Footprint.Messages(bytes)) is { } full)
+        {
+            if (topic is not null && _covered.Contains(topic.Row.Name))
+            {
+                LetGo(topic, 1);
+            }
+            else if (!full.IsUserQuota && _covered.Min is { } name && _topics.TryGet(name, out var other))
+            {
+                LetGo(other, 1);
+            }
+            else
+            {
+                return full;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Accounts for messages or checkpoint parts that were added, or removed if negative.</summary>
+    private void AddBytes(Topic topic, ulong owner, long bytes)
+    {
+        _quotas.Charge(Resource.Messages, owner, Footprint.Messages(bytes));
+        if ((CollectionsMarshal.GetValueRefOrAddDefault(topic.BytesByOwner, owner, out _) += bytes) == 0)
+        {
+            topic.BytesByOwner.Remove(owner);
+        }
+    }
+
+    private void Refund(Topic topic, Checkpoint checkpoint) =>
+        checkpoint.Records.ForEach(part => AddBytes(topic, Checkpoint.OwnerOf(part), -part.Length));
 
     private void LetGo(Topic topic, int count)
     {
@@ -406,7 +521,7 @@ public sealed partial class TopicTable : IStateFeature
         {
             var record = log[log.First].Span;
             Remove(topic, ContentHash.Of(record, topic.Seed));
-            Bytes -= record.Length;
+            AddBytes(topic, StoredMessage.OwnerOf(record), -record.Length);
             if (topic.Skipped.Remove(log.First))
             {
                 Remove(topic, HashOf(topic, log.First));
@@ -458,6 +573,7 @@ public sealed partial class TopicTable : IStateFeature
         var topic = new Topic(row);
         _topics.Add(row.Name, topic);
         _content.Add(row);
+        _quotas.Charge(Resource.Topics, row.Owner, Footprint.Topic(row.Name.Length));
         topic.Messages.StartAt(row.First);
         _changed.Add(row.Name);
         return topic;
@@ -476,17 +592,17 @@ public sealed partial class TopicTable : IStateFeature
     }
 
     /// <summary>Keeps a key for as long as sequences do by default; 0 when there is none.</summary>
-    private long Keep(Topic topic, ReadOnlySpan<byte> key, ulong digest, long first, long timeMs)
+    private long Keep(Topic topic, ReadOnlySpan<byte> key, ulong digest, long first, Moment now)
     {
         if (key.IsEmpty)
         {
             return 0;
         }
 
-        var expiresMs = timeMs + RequestKey.DefaultRetentionMs;
+        var expiresMs = now.TimeMs + RequestKey.DefaultRetentionMs;
         _keys.Add(
             topic.KeysForWriting(),
-            KeyRecord.Create(_scratch, RecordKind.TopicKey, key, new KeyedRequest(digest), first, expiresMs)
+            KeyRecord.Create(_scratch, RecordKind.TopicKey, key, new KeyedRequest(digest), first, expiresMs, now.Owner)
         );
         return expiresMs;
     }
@@ -505,9 +621,9 @@ public sealed partial class TopicTable : IStateFeature
         };
     }
 
-    private ulong HashOf(Topic topic, string reader, long next)
+    private ulong HashOf(Topic topic, string name, Consumer consumer)
     {
-        TopicsImage.WriteReader(_scratch, reader, next);
+        TopicsImage.WriteReader(_scratch, name, consumer);
         return ContentHash.Of(_scratch.Written, topic.Seed);
     }
 

@@ -19,9 +19,9 @@ internal sealed class TopicsImage(List<TopicsImage.Row> rows) : IImagePart
             writer.Record(row.Topic);
             row.Messages.WriteTo(writer, row.Seed);
             row.Keys.WriteTo(writer, row.Seed);
-            foreach (var (name, next) in row.Readers)
+            foreach (var (name, consumer) in row.Readers)
             {
-                WriteReader(_scratch, name, next);
+                WriteReader(_scratch, name, consumer);
                 writer.Record(_scratch.Written, row.Seed);
             }
 
@@ -38,12 +38,13 @@ internal sealed class TopicsImage(List<TopicsImage.Row> rows) : IImagePart
         }
     }
 
-    public static void WriteReader(ByteWriter writer, string name, long next)
+    public static void WriteReader(ByteWriter writer, string name, Consumer consumer)
     {
         writer.Clear();
         writer.Byte((byte)RecordKind.TopicReader);
         writer.Text(name);
-        writer.UInt64((ulong)next);
+        writer.UInt64((ulong)consumer.Next);
+        writer.Var(consumer.Owner);
     }
 
     public static void WriteSkipped(ByteWriter writer, long offset)
@@ -81,7 +82,7 @@ internal sealed class TopicsImage(List<TopicsImage.Row> rows) : IImagePart
         ulong Seed,
         RecordLog.Range Messages,
         KeyQueue.Range Keys,
-        KeyValuePair<string, long>[] Readers,
+        KeyValuePair<string, Consumer>[] Readers,
         long[] Skipped,
         (Checkpoint, byte[][])[] Checkpoints
     )

@@ -10,9 +10,9 @@ internal sealed record FilePrefix(ulong Magic, uint Version)
 {
     public const int Size = 16;
 
-    public static readonly FilePrefix Segment = new(BinaryPrimitives.ReadUInt64LittleEndian("ORDO-WAL"u8), 1);
-    public static readonly FilePrefix Snapshot = new(BinaryPrimitives.ReadUInt64LittleEndian("ORDOSNAP"u8), 1);
-    public static readonly FilePrefix Small = new(BinaryPrimitives.ReadUInt64LittleEndian("ORDOFILE"u8), 1);
+    public static readonly FilePrefix Segment = new(BinaryPrimitives.ReadUInt64LittleEndian("ORDO-WAL"u8), 2);
+    public static readonly FilePrefix Snapshot = new(BinaryPrimitives.ReadUInt64LittleEndian("ORDOSNAP"u8), 2);
+    public static readonly FilePrefix Small = new(BinaryPrimitives.ReadUInt64LittleEndian("ORDOFILE"u8), 2);
 
     public void Write(Span<byte> header)
     {
@@ -23,6 +23,7 @@ internal sealed record FilePrefix(ulong Magic, uint Version)
 
     /// <summary>Whether a header starts as it should; false means damage.</summary>
     /// <exception cref="FormatNewerException">It starts as one of a later version.</exception>
+    /// <exception cref="FormatOlderException">The file has an earlier version.</exception>
     public bool Check(ReadOnlySpan<byte> header, string file)
     {
         if (
@@ -35,6 +36,16 @@ internal sealed record FilePrefix(ulong Magic, uint Version)
         }
 
         var version = BinaryPrimitives.ReadUInt32LittleEndian(header[8..]);
-        return version <= Version ? version > 0 : throw new FormatNewerException(file, version, Version);
+        if (version > Version)
+        {
+            throw new FormatNewerException(file, version, Version);
+        }
+
+        if (version > 0 && version < Version)
+        {
+            throw new FormatOlderException(file, version, Version);
+        }
+
+        return version == Version;
     }
 }

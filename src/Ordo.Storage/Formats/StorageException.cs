@@ -72,3 +72,12 @@ public sealed class DirectoryLockedException(string directory)
         directory,
         $"'{directory}' is in use by another member or process: stop that one first, or choose another directory."
     );
+
+/// <summary>A file was written by an earlier version, whose format this program does not read.</summary>
+public sealed class FormatOlderException(string file, uint found, uint supported)
+    : StorageException(
+        file,
+        $"'{file}' has format {found}, which an earlier version of Ordo wrote. This version reads only format "
+            + $"{supported} and has changed nothing. Run the earlier version on this directory, or use an empty one "
+            + "and create each sequence with a start above its last number."
+    );

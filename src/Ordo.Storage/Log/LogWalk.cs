@@ -165,9 +165,9 @@ internal sealed class LogWalk
                 return new LogDamagedException(file, 0, "its header is not that of this segment");
             }
         }
-        catch (FormatNewerException newer)
+        catch (StorageException otherFormat) when (otherFormat is FormatNewerException or FormatOlderException)
         {
-            return newer;
+            return otherFormat;
         }
 
         if (header.Identity != (expected ??= header.Identity))

@@ -34,13 +34,14 @@ internal static class AccessCommand
                 return;
             }
 
-            var table = new TextTable(["user", .. Rights, "token"]);
+            var table = new TextTable(["user", .. Rights, "token", "quota"]);
             foreach (var user in answer.List("users"))
             {
                 table.Add([
                     user.Text("name"),
                     .. Rights.Select(right => string.Join(' ', user.List(right).Select(prefix => $"{prefix}*"))),
                     user.Text("hasToken") == "True" ? "yes" : "no",
+                    $"{user.Text("quotaPercent")}%",
                 ]);
             }
 
@@ -69,6 +70,12 @@ internal static class AccessCommand
         {
             Description = "Change the rights only; else the user gets a new token, which is printed once.",
         };
+        var quota = VerbOptions.Number(
+            "--quota",
+            "The percentage of each cluster quota that the user may use. Default: 25, or 100 for a cluster admin.",
+            1,
+            100
+        );
         var verb = new Verb(
             "grant",
             "Gives a user rights instead of those it had, and a token.",
@@ -78,6 +85,7 @@ internal static class AccessCommand
         {
             name,
             keeps,
+            quota,
             servers,
         };
         foreach (var right in rights)
@@ -96,6 +104,11 @@ internal static class AccessCommand
             if (token is not null)
             {
                 body["tokenSha256"] = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
+            }
+
+            if (parsed.GetValue(quota) is > 0 and var percent)
+            {
+                body["quotaPercent"] = percent;
             }
 
             parsed

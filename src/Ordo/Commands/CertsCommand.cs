@@ -204,12 +204,28 @@ internal static class CertsCommand
         var (until, last) = (DateTimeOffset.UtcNow.AddDays(CertificateDays), new DateTimeOffset(authority.NotAfter));
         using var certificate = request.Create(
             authority,
-            DateTimeOffset.UtcNow.AddHours(-1),
+            hosts.Count > 0 ? DateTimeOffset.UtcNow.AddHours(-1) : WaitForNextSecond(),
             until < last ? until : last,
             RandomNumberGenerator.GetBytes(16)
         );
         Write(Path.Combine(directory, $"{name}.key"), pair.ExportPkcs8PrivateKeyPem(), isSecret: true);
         Write(Path.Combine(directory, $"{name}.pem"), certificate.ExportCertificatePem(), isSecret: false);
+    }
+
+    /// <summary>Returns the start of validity for a user's certificate, once that time has come.</summary>
+    /// <remarks>
+    /// A cluster rejects a certificate that was already valid when its user name was last revoked. It must therefore
+    /// not be backdated, and X.509 times have whole seconds.
+    /// </remarks>
+    private static DateTimeOffset WaitForNextSecond()
+    {
+        var next = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 1);
+        while (DateTimeOffset.UtcNow < next)
+        {
+            Thread.Sleep(20);
+        }
+
+        return next;
     }
 
     /// <summary>Writes a file whole; a member that reads it again never sees half of it.</summary>

@@ -29,6 +29,7 @@ internal static class ClusterCommand
         )
         {
             CreateStatus(),
+            QuotasCommand.Create(),
             CreateTransfer(),
             RestoreCommand.CreateRecover(),
         };

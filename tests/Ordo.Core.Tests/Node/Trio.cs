@@ -76,6 +76,12 @@ internal sealed class Trio
     /// <summary>Which messages stay on their way: they are kept in <see cref="Held"/>.</summary>
     public Predicate<PeerMessage> Holds { get; set; } = _ => false;
 
+    /// <summary>The capacity with which a member starts next, where it is not the default.</summary>
+    public Dictionary<MemberId, Quotas> Capacities { get; } = [];
+
+    /// <summary>How many snapshots all members together have taken.</summary>
+    public int SnapshotCount { get; private set; }
+
     public List<PeerMessage> Held { get; } = [];
 
     public Member this[MemberId id] => _running[id].Member;
@@ -106,6 +112,7 @@ internal sealed class Trio
             },
             SnapshotEveryBytes = _snapshotEveryBytes,
             KeepEntries = 10,
+            Capacity = Capacities.GetValueOrDefault(id, Quotas.Default),
         };
         _running[id] = (
             new Member(options, storage.Recovered, (ulong)id.Value, Time(id)),
@@ -179,6 +186,7 @@ internal sealed class Trio
         _inputs[id].Clear();
         var effects = running.Member.Turn(Time(id), inputs);
         running.Member.EndTurn();
+        SnapshotCount += effects.SaveSnapshot is null ? 0 : 1;
         Write(id, running.Storage, effects);
         foreach (var job in running.Snapshots.ReadsOf(effects).Concat(running.Snapshots.JobsOf(effects)))
         {

@@ -4,7 +4,7 @@ namespace Ordo.State.Tests;
 
 public sealed class CheckpointTests
 {
-    private const int Spare = 15; // A message is thought to be some bytes longer than it is, and not as long as two.
+    private const int Spare = 23; // The quota check assumes the longest header. This makes up the difference.
 
     private readonly TopicDriver _topics = new();
 
@@ -92,14 +92,20 @@ public sealed class CheckpointTests
     public void A_full_room_refuses_and_loses_nothing_that_no_limit_lets_go()
     {
         _topics.Publish("a", "b");
-        _topics.Room = _topics.State.Topics.Bytes + 20;
-        Assert.Equal(CommandStatus.TopicsFull, _topics.Refused(new PublishCommand("t", [new MessageContent(default)])));
-        Assert.Equal(CommandStatus.TopicsFull, _topics.Refused(new PublishCommand("u", [new MessageContent(default)])));
-        Assert.Equal(CommandStatus.TopicsFull, _topics.Refused(Part(7, 0, "a part that is long")));
+        _topics.Room = _topics.State.Topics.Bytes + 28;
+        Assert.Equal(
+            CommandStatus.MessagesFull,
+            _topics.Refused(new PublishCommand("t", [new MessageContent(default)]))
+        );
+        Assert.Equal(
+            CommandStatus.MessagesFull,
+            _topics.Refused(new PublishCommand("u", [new MessageContent(default)]))
+        );
+        Assert.Equal(CommandStatus.MessagesFull, _topics.Refused(Part(7, 0, "a part that is long")));
 
         _topics.Limit(new TopicLimits(MaxMessages: 2));
         Assert.Equal(
-            CommandStatus.TopicsFull,
+            CommandStatus.MessagesFull,
             _topics.Refused(new PublishCommand("t", [new MessageContent(new byte[100])]))
         );
         Assert.Equal("1a 2b", _topics.Messages());
@@ -112,7 +118,10 @@ public sealed class CheckpointTests
     {
         _topics.Publish("a", "b", "c");
         _topics.Room = _topics.State.Topics.Bytes + 20;
-        Assert.Equal(CommandStatus.TopicsFull, _topics.Refused(new PublishCommand("t", [new MessageContent(default)])));
+        Assert.Equal(
+            CommandStatus.MessagesFull,
+            _topics.Refused(new PublishCommand("t", [new MessageContent(default)]))
+        );
         Assert.Equal(CommandStatus.Ok, _topics.Apply(Part(7, 0, "all")).Status);
         Assert.Equal(CommandStatus.Ok, Seal(7, parts: 1, offset: 3));
         Assert.Equal(4, _topics.Publish("d").Last);
@@ -129,7 +138,7 @@ public sealed class CheckpointTests
         Assert.Equal(("2b 3c 4d", "1x", "1y"), (_topics.Messages(), _topics.Messages("s"), _topics.Messages("u")));
         _topics.Publish("e");
         Assert.Equal("3c 4d 5e", _topics.Messages());
-        Assert.Equal(CommandStatus.TopicsFull, _topics.Publish(new string('f', 20)).Status);
+        Assert.Equal(CommandStatus.MessagesFull, _topics.Publish(new string('f', 20)).Status);
         Assert.Equal("4d 5e", _topics.Messages());
     }
 
@@ -151,7 +160,7 @@ public sealed class CheckpointTests
         _topics.Publish("a");
         _topics.Apply(Part(7, 0, "one"));
         _topics.Room = _topics.State.Topics.Bytes;
-        Assert.Equal(CommandStatus.TopicsFull, _topics.Refused(Part(8, 0, new string('4', 40))));
+        Assert.Equal(CommandStatus.MessagesFull, _topics.Refused(Part(8, 0, new string('4', 40))));
         Assert.Equal(CommandStatus.Ok, _topics.Apply(Part(8, 0, "two")).Status);
         Assert.Equal(CommandStatus.Ok, Seal(8, parts: 1, offset: 1));
     }

@@ -46,26 +46,26 @@ public sealed class CommandCodecTests
     public void The_bytes_are_those_of_the_format_document()
     {
         AssertBytes(
-            "01" + "02" + "03" + "E807" + "02" + "01" + "0161" + "05" + "01" + "016B",
+            "01" + "02" + "03" + "E807" + "00" + "01" + "0161" + "05" + "01" + "016B",
             new NextCommand("a", 5, true, "k")
         );
         AssertBytes(
-            "01" + "02" + "03" + "E807" + "02" + "01" + "0161" + "01" + "00" + "00",
+            "01" + "02" + "03" + "E807" + "00" + "01" + "0161" + "01" + "00" + "00",
             new NextCommand("a", 1, false)
         );
         AssertBytes(
-            "01" + "02" + "03" + "E807" + "02" + "02" + "0161" + "0A" + "02" + "E807",
+            "01" + "02" + "03" + "E807" + "00" + "02" + "0161" + "0A" + "02" + "E807",
             new CreateSequenceCommand("a", 10, 2, 1000)
         );
         AssertBytes(
-            "01" + "02" + "03" + "E807" + "02" + "02" + "0161" + "00" + "01" + "00",
+            "01" + "02" + "03" + "E807" + "00" + "02" + "0161" + "00" + "01" + "00",
             new CreateSequenceCommand("a", 0)
         );
-        AssertBytes("01" + "02" + "03" + "E807" + "02" + "03" + "0161", new RemoveSequenceCommand("a"));
-        AssertBytes("01" + "02" + "03" + "E807" + "02" + "04" + "0161" + "E807", new SetKeyRetentionCommand("a", 1000));
-        AssertBytes("01" + "02" + "03" + "E807" + "02" + "10", new OpenSessionCommand());
+        AssertBytes("01" + "02" + "03" + "E807" + "00" + "03" + "0161", new RemoveSequenceCommand("a"));
+        AssertBytes("01" + "02" + "03" + "E807" + "00" + "04" + "0161" + "E807", new SetKeyRetentionCommand("a", 1000));
+        AssertBytes("01" + "02" + "03" + "E807" + "00" + "10", new OpenSessionCommand());
         AssertBytes(
-            "01" + "02" + "03" + "E807" + "03070605" + "11" + "07",
+            "01" + "02" + "03" + "E807" + "01070605" + "11" + "07",
             new CloseSessionCommand(7),
             new SessionPlace(7, 6, 5)
         );
@@ -74,7 +74,7 @@ public sealed class CommandCodecTests
     [Fact]
     public void The_bytes_of_commands_of_the_second_level_are_those_of_the_format_document()
     {
-        AssertBytes("01" + "02" + "03" + "E807" + "02" + "20" + "02", new RaiseLevelCommand(2));
+        AssertBytes("01" + "02" + "03" + "E807" + "00" + "20" + "02", new RaiseLevelCommand(2));
         AssertTopicBytes(
             "30" + "0161" + "01" + "016B" + "02" + "0174" + "03010203" + "00" + "00",
             new PublishCommand(
@@ -98,33 +98,26 @@ public sealed class CommandCodecTests
         AssertTopicBytes("36" + "0161" + "0900000000000000" + "02" + "07", new SealCheckpointCommand("a", 9, 2, 7));
     }
 
-    [Fact]
-    public void Commands_of_the_first_form_are_read_for_ever()
+    [Theory]
+    [InlineData(PrincipalKind.System, 0, "00")]
+    [InlineData(PrincipalKind.Anonymous, 0, "04")]
+    [InlineData(PrincipalKind.Token, 9, "0809")]
+    [InlineData(PrincipalKind.Certificate, 9, "0C09")]
+    public void The_bytes_of_a_principal_are_those_of_the_format_document(PrincipalKind kind, ulong id, string hex)
     {
-        AssertRead(
-            "01" + "02" + "03" + "E807" + "00" + "01" + "0161" + "05" + "01" + "016B",
-            new NextCommand("a", 5, true, "k")
-        );
-        AssertRead(
-            "01" + "02" + "03" + "E807" + "00" + "01" + "0161" + "01" + "00" + "00",
-            new NextCommand("a", 1, false)
-        );
-        AssertRead(
-            "01" + "02" + "03" + "E807" + "00" + "02" + "0161" + "0A" + "02" + "E807",
-            new CreateSequenceCommand("a", 10, 2, 1000)
-        );
-        AssertRead(
-            "01" + "02" + "03" + "E807" + "00" + "02" + "0161" + "00" + "01" + "00",
-            new CreateSequenceCommand("a", 0)
-        );
-        AssertRead("01" + "02" + "03" + "E807" + "00" + "03" + "0161", new RemoveSequenceCommand("a"));
-        AssertRead("01" + "02" + "03" + "E807" + "00" + "10", new OpenSessionCommand());
-        AssertRead(
-            "01" + "02" + "03" + "E807" + "01070605" + "11" + "07",
-            new CloseSessionCommand(7),
-            new SessionPlace(7, 6, 5)
-        );
+        var origin = new Origin(new MemberId(1), 2, 3);
+        var command = new SetQuotasCommand(new Quotas(5, 6), OnlyLower: true);
+        var envelope = new CommandEnvelope(origin, 0, null, command, Principal: new Principal(kind, id));
+        Assert.Equal("01020300" + hex + "60050601", Convert.ToHexString(Bytes(envelope)));
     }
+
+    [Fact]
+    public void The_front_end_and_the_state_machine_check_permissions_on_the_same_name() =>
+        Prop.ForAll(Generators.Envelopes.ToArbitrary(), envelope =>
+                CommandView.TryRead(Bytes(envelope), out var view)
+                && System.Text.Encoding.ASCII.GetString(view.TargetName) == Permissions.Of(envelope.Command).Name
+            )
+            .CheckWithTestSeed();
 
     [Fact]
     public void What_is_outside_its_limits_is_not_written()
@@ -178,7 +171,7 @@ public sealed class CommandCodecTests
     [InlineData("01000300" + "00" + "10")] // boot 0
     [InlineData("01020000" + "00" + "10")] // number 0
     [InlineData("010203FFFFFFFFFFFFFFFFFF01" + "00" + "10")] // time outside
-    [InlineData("01020300" + "04" + "10")] // a flag that is none
+    [InlineData("01020300" + "1009" + "10")] // a flag that is none
     [InlineData("01020300" + "01000101" + "10")] // session 0
     [InlineData("01020300" + "01010102" + "10")] // lowest awaited above the number
     [InlineData("01020300" + "00" + "00")] // kind 0
@@ -195,17 +188,17 @@ public sealed class CommandCodecTests
     [InlineData("01020300" + "00" + "02" + "0161" + "00" + "00" + "00")] // step 0
     [InlineData("01020300" + "00" + "02" + "0161" + "00" + "8194EBDC03" + "00")] // step 1 000 000 001
     [InlineData("01020300" + "00" + "02" + "0161" + "00" + "01" + "01")] // keys kept 1 ms
-    [InlineData("01020300" + "02" + "04" + "0161" + "00")] // keys kept 0 ms
-    [InlineData("01020300" + "02" + "20" + "01")] // the first level
-    [InlineData("01020300" + "02" + "20" + "06")] // a level that nobody knows
-    [InlineData("01020300" + "02" + "32" + "0161")] // a topic's command without what its member added
-    [InlineData("01020300" + "060000" + "10")] // a session's command with it
-    [InlineData("01020300" + "060000" + "37" + "0161")] // an unknown kind
-    [InlineData("01020300" + "060000" + "30" + "0161" + "01" + "00" + "00")] // no message
-    [InlineData("01020300" + "060000" + "30" + "0161" + "01" + "00" + "02" + "00" + "00")] // one message of two
-    [InlineData("01020300" + "060000" + "30" + "0161" + "01" + "00" + "01" + "010A" + "00")] // a new line as type
-    [InlineData("01020300" + "060000" + "33" + "0161" + "00" + "01" + "00")] // a reader without a name
-    [InlineData("01020300" + "060000" + "34" + "0161" + "00")] // offset 0
+    [InlineData("01020300" + "00" + "04" + "0161" + "00")] // keys kept 0 ms
+    [InlineData("01020300" + "00" + "20" + "01")] // the first level
+    [InlineData("01020300" + "00" + "20" + "06")] // a level that nobody knows
+    [InlineData("01020300" + "00" + "32" + "0161")] // a topic's command without what its member added
+    [InlineData("01020300" + "0200" + "10")] // a session's command with it
+    [InlineData("01020300" + "0200" + "37" + "0161")] // an unknown kind
+    [InlineData("01020300" + "0200" + "30" + "0161" + "01" + "00" + "00")] // no message
+    [InlineData("01020300" + "0200" + "30" + "0161" + "01" + "00" + "02" + "00" + "00")] // one message of two
+    [InlineData("01020300" + "0200" + "30" + "0161" + "01" + "00" + "01" + "010A" + "00")] // a new line as type
+    [InlineData("01020300" + "0200" + "33" + "0161" + "00" + "01" + "00")] // a reader without a name
+    [InlineData("01020300" + "0200" + "34" + "0161" + "00")] // offset 0
     public void What_is_malformed_is_refused(string hex) =>
         Assert.False(CommandCodec.TryRead(Convert.FromHexString(hex), out _));
 
@@ -225,15 +218,9 @@ public sealed class CommandCodecTests
 
     private static void AssertTopicBytes(string hex, Command command)
     {
-        var envelope = new CommandEnvelope(
-            new Origin(new MemberId(1), 2, 3),
-            1000,
-            null,
-            command,
-            new Taken(2000, 128)
-        );
+        var envelope = new CommandEnvelope(new Origin(new MemberId(1), 2, 3), 1000, null, command, ClockMs: 2000);
         var bytes = Bytes(envelope);
-        Assert.Equal("01" + "02" + "03" + "E807" + "06" + "D00F" + "8001" + hex, Convert.ToHexString(bytes));
+        Assert.Equal("01" + "02" + "03" + "E807" + "02" + "D00F" + hex, Convert.ToHexString(bytes));
         Assert.True(CommandCodec.TryRead(bytes, out var read) && IsSame(read, envelope));
     }
 
@@ -256,7 +243,8 @@ public sealed class CommandCodecTests
             envelope.TimeMs,
             envelope.Session,
             envelope.Command,
-            envelope.Taken
+            envelope.ClockMs,
+            envelope.Principal
         );
         return writer.ToArray();
     }

@@ -24,8 +24,38 @@ internal sealed class Driver(OrdoState state)
     /// <summary>The clock of the proposer.</summary>
     public long TimeMs { get; set; } = state.TimeMs == 0 ? 1_700_000_000_000 : state.TimeMs;
 
-    /// <summary>What the member adds to commands on topics.</summary>
-    public Taken Taken { get; set; } = new(ClockMs: 1000, TopicRoom: 1 << 20);
+    /// <summary>The wall clock of the member that receives the commands.</summary>
+    public long ClockMs { get; set; } = 1000;
+
+    /// <summary>The sender of the commands.</summary>
+    public Principal Principal { get; set; } = Principal.System;
+
+    public void SetTopicQuota(long bytes) =>
+        Apply(new SetQuotasCommand(State.Quotas.Current with { TopicBytes = bytes }));
+
+    /// <summary>Applies one command for another principal.</summary>
+    public CommandResult ApplyAs(Principal principal, Command command, SessionPlace? session = null)
+    {
+        var before = Principal;
+        Principal = principal;
+        var result = Apply(command, session);
+        Principal = before;
+        return result;
+    }
+
+    /// <summary>Creates or updates a user, and returns it.</summary>
+    public AccessUser Grant(string name, Right right, string prefix = "", int quotaPercent = 0)
+    {
+        var command = new SetAccessCommand(name, default, [new AccessRule(right, prefix)])
+        {
+            QuotaPercent = quotaPercent,
+        };
+        Assert.Equal(CommandStatus.Ok, Apply(command).Status);
+        return State.Access.Users.Single(user => user.Name == name);
+    }
+
+    public void Revoke(string name) =>
+        Assert.Equal(CommandStatus.Ok, Apply(new SetAccessCommand(name, default, [])).Status);
 
     public CommandResult Apply(Command command, SessionPlace? session = null)
     {
@@ -39,7 +69,7 @@ internal sealed class Driver(OrdoState state)
     public byte[] Encode(Origin origin, Command command, SessionPlace? session = null)
     {
         _writer.Clear();
-        CommandCodec.Encode(_writer, origin, TimeMs, session, command, Taken);
+        CommandCodec.Encode(_writer, origin, TimeMs, session, command, ClockMs, Principal);
         return _writer.ToArray();
     }
 
@@ -96,7 +126,12 @@ internal static class Answers
     /// <summary>What a session keeps under one of its numbers.</summary>
     public static bool TryAnswer(this OrdoState state, ulong session, ulong number, out CommandResult result)
     {
-        var found = state.Sessions.TryFindAnswer(session, number, state.TimeMs, out var answer);
+        var found = state.Sessions.TryFindAnswer(
+            session,
+            number,
+            new Moment(state.Position, state.TimeMs),
+            out var answer
+        );
         result = found ? answer.Result : default;
         return found;
     }

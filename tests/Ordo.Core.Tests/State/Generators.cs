@@ -21,11 +21,11 @@ internal static class Generators
             ? new SessionPlace(Number(random), lowest + (ulong)random.Below(2000), lowest)
             : null;
         var command = Command(random);
-        var taken =
-            command.Level > FeatureLevel.First
-                ? new Taken(random.Between(0, CommandCodec.MaxTimeMs), Offset(random))
-                : default;
-        return new CommandEnvelope(origin, random.Between(0, CommandCodec.MaxTimeMs), session, command, taken);
+        var clockMs = command.Level > FeatureLevel.First ? random.Between(0, CommandCodec.MaxTimeMs) : 0;
+        var kind = (PrincipalKind)random.Below(4);
+        var principal = new Principal(kind, kind >= PrincipalKind.Token ? Number(random) : 0);
+        var timeMs = random.Between(0, CommandCodec.MaxTimeMs);
+        return new CommandEnvelope(origin, timeMs, session, command, clockMs, principal);
     }
 
     /// <summary>Some bytes changed, cut or added; sometimes none.</summary>
@@ -60,7 +60,7 @@ internal static class Generators
     }
 
     private static Command Command(SeededRandom random) =>
-        random.Below(23) switch
+        random.Below(24) switch
         {
             0 => new NextCommand(
                 Name(random),
@@ -149,6 +149,10 @@ internal static class Generators
             19 => new VoidNumberCommand(Name(random), Key(random), "Papierstau, 2. Versuch: ©"),
             20 => new ClosePeriodCommand(Name(random), "2026", random.Chance(0.5)),
             21 => new ArchiveCommand(Name(random), random.Chance(0.5) ? "" : "2026", random.NextBits()),
+            22 => new SetQuotasCommand(
+                new Quotas(random.Between(0, 1L << 40), random.Between(0, 1L << 40)),
+                random.Chance(0.5)
+            ),
             _ => new PublishCommand(
                 Name(random),
                 [

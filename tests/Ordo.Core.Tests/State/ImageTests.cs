@@ -5,6 +5,7 @@ namespace Ordo.State.Tests;
 public sealed class ImageTests
 {
     private const int Steps = 2000;
+    private const string DefaultQuotas = "19 8080808001 808080C002";
 
     [Fact]
     public void Two_members_that_applied_the_same_have_the_same_bytes()
@@ -146,22 +147,9 @@ public sealed class ImageTests
         image[0] = StateImage.FormatVersion + 1;
         var thrown = Assert.Throws<StateCorruptException>(() => Images.Restore(image));
         Assert.Equal(
-            $"The state image has format version {StateImage.FormatVersion + 1}; this program reads versions 2 to {StateImage.FormatVersion}.",
+            $"The state image has format version {StateImage.FormatVersion + 1}; this program reads only version {StateImage.FormatVersion}. Use the version of Ordo that wrote it.",
             thrown.Message
         );
-    }
-
-    [Fact]
-    public void The_version_says_whether_there_are_removed_names()
-    {
-        var driver = new Driver();
-        driver.Next();
-        var without = driver.State.Image();
-        driver.Apply(new RemoveSequenceCommand("a"));
-        var with = driver.State.Image();
-        Assert.Equal((2, 3), (without[0], with[0]));
-        (without[0], with[0]) = (3, 2);
-        Assert.True(IsRefused(without) && IsRefused(with));
     }
 
     [Fact]
@@ -233,68 +221,24 @@ public sealed class ImageTests
         driver.Apply(new CreateSequenceCommand("c", Start: 6));
         driver.Apply(new RemoveSequenceCommand("c"));
 
-        Assert.Equal(
-            "03"
-                + // version
-                "19"
-                + "01"
-                + "0500000000000000"
-                + "E803000000000000"
-                + U64(driver.State.Hash.Chain)
-                + "15"
-                + "02"
-                + "01000000"
-                + "0100000000000000"
-                + "0500000000000000"
-                + "24"
-                + "03"
-                + "02"
-                + "6162"
-                + "0A00000000000000"
-                + "0500000000000000"
-                + "0F00000000000000"
-                + "D007000000000000"
-                + "07"
-                + "04"
-                + "01"
-                + "6B"
-                + "05"
-                + "0A"
-                + "B817"
-                + "19"
-                + "05"
-                + "0200000000000000"
-                + "E803000000000000"
-                + "0600000000000000"
-                + "19"
-                + "06"
-                + "0700000000000000"
-                + U64(Hash64.Of(Convert.FromHexString("01" + "026162" + "02" + "01" + "016B")))
-                + "01"
-                + "00"
-                + "2B"
-                + "14"
-                + "1E"
-                + "0A"
-                + "F02E"
-                + "13"
-                + "07"
-                + "0500000000000000"
-                + "01"
-                + "63"
-                + "0600000000000000"
-                + "11"
-                + "FF"
-                + "0700000000000000"
-                + U64(driver.State.Hash.Content),
-            Convert.ToHexString(driver.State.Image())
+        var digest = U64(Hash64.Of(Convert.FromHexString("01 026162 02 01 016B".Replace(" ", ""))));
+        AssertRecords(
+            driver.State,
+            $"01 0500000000000000 E803000000000000 {U64(driver.State.Hash.Chain)}",
+            "02 01000000 0100000000000000 0500000000000000",
+            "03 02 6162 0A00000000000000 0500000000000000 0F00000000000000 D007000000000000 00",
+            "04 01 6B 05 0A B817 00",
+            "05 0200000000000000 E803000000000000 0600000000000000 00",
+            $"06 0700000000000000 {digest} 01 00 2B 14 1E 0A F02E",
+            "07 0500000000000000 01 63 0600000000000000",
+            DefaultQuotas
         );
     }
 
     [Fact]
     public void The_bytes_of_the_second_level_are_those_of_the_format_document()
     {
-        var driver = new Driver { TimeMs = 1000, Taken = new Taken(ClockMs: 2000, TopicRoom: 1000) };
+        var driver = new Driver { TimeMs = 1000, ClockMs = 2000 };
         driver.Apply(new RaiseLevelCommand(2));
         var publish = new PublishCommand(
             "ab",
@@ -314,79 +258,33 @@ public sealed class ImageTests
             Hash64.Of(Convert.FromHexString("30" + "026162" + "01" + "016B" + "02" + "0174" + "0178" + "00" + "00"))
         );
         var digest = Convert.ToHexString(written.Written);
-        Assert.Equal(
-            "04"
-                + // version
-                "19"
-                + "01"
-                + "0800000000000000"
-                + "E803000000000000"
-                + U64(driver.State.Hash.Chain)
-                + "15"
-                + "02"
-                + "01000000"
-                + "0100000000000000"
-                + "0800000000000000"
-                + "02"
-                + "08"
-                + "02"
-                + "2D"
-                + "09"
-                + "02"
-                + "6162"
-                + "0200000000000000"
-                + "0100000000000000"
-                + "0500000000000000"
-                + "5802000000000000"
-                + "581B000000000000"
-                + "00"
-                + "09"
-                + "0A"
-                + "01"
-                + "D00F"
-                + "E807"
-                + "0174"
-                + "78"
-                + "07"
-                + "0A"
-                + "02"
-                + "D00F"
-                + "E807"
-                + "00"
-                + Convert.ToHexString([(byte)(9 + (digest.Length / 2))])
-                + "0B"
-                + "01"
-                + "6B"
-                + digest
-                + "01"
-                + "E88FB2A002"
-                + "0B"
-                + "0C"
-                + "0172"
-                + "0900000000000000"
-                + "09"
-                + "0D"
-                + "0200000000000000"
-                + "0E"
-                + "0E"
-                + "0700000000000000"
-                + "00000000"
-                + "79"
-                + "11"
-                + "0F"
-                + "0700000000000000"
-                + "0100000000000000"
-                + "0E"
-                + "0E"
-                + "0800000000000000"
-                + "00000000"
-                + "7A"
-                + "11"
-                + "FF"
-                + "0C00000000000000"
-                + U64(driver.State.Hash.Content),
-            Convert.ToHexString(driver.State.Image())
+        AssertRecords(
+            driver.State,
+            $"01 0800000000000000 E803000000000000 {U64(driver.State.Hash.Chain)}",
+            "02 01000000 0100000000000000 0800000000000000",
+            "08 02",
+            "09 02 6162 0200000000000000 0100000000000000 0500000000000000 5802000000000000 581B000000000000 00 00",
+            "0A 01 D00F E807 00 0174 78",
+            "0A 02 D00F E807 00 00",
+            $"0B 01 6B {digest} 01 E88FB2A002 00",
+            "0C 0172 0900000000000000 00",
+            "0D 0200000000000000",
+            "0E 0700000000000000 00000000 0000000000000000 79",
+            "0F 0700000000000000 0100000000000000",
+            "0E 0800000000000000 00000000 0000000000000000 7A",
+            DefaultQuotas
         );
+    }
+
+    /// <summary>Asserts that a snapshot consists of the format version, these records and the end record.</summary>
+    /// <param name="records">In hexadecimal, without their length. Spaces separate the fields.</param>
+    private static void AssertRecords(OrdoState state, params string[] records)
+    {
+        var expected = records
+            .Append($"FF {U64((ulong)records.Length)} {U64(state.Hash.Content)}")
+            .Select(record => record.Replace(" ", ""))
+            .Select(record => $"{record.Length / 2:X2}{record}");
+        Assert.Equal("08" + string.Concat(expected), Convert.ToHexString(state.Image()));
     }
 
     private static string U64(ulong value) => Convert.ToHexString(BitConverter.GetBytes(value));

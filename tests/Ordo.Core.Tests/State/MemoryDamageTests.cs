@@ -21,6 +21,7 @@ public sealed class MemoryDamageTests
                 "LevelRow",
                 "OriginRow",
                 "PeriodRow",
+                "Quotas",
                 "RecordLog",
                 "RegisterRow",
                 "RemovedRow",

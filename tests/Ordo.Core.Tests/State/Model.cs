@@ -134,6 +134,8 @@ internal sealed class Model(StateLimits limits)
                 or CommandStatus.SequencesFull
                 or CommandStatus.SessionsFull
                 or CommandStatus.TopicsFull
+                or CommandStatus.ConsumersFull
+                or CommandStatus.MessagesFull
             )
         )
         {
@@ -153,7 +155,7 @@ internal sealed class Model(StateLimits limits)
             OpenSessionCommand => Open(),
             CloseSessionCommand close => Close(close),
             RaiseLevelCommand raise => Raise(raise),
-            var command => Topics.Execute(command, envelope.Taken, new Moment(Position, TimeMs), AreKeysFull),
+            var command => Topics.Execute(command, envelope.ClockMs, new Moment(Position, TimeMs), AreKeysFull),
         };
 
     private CommandResult Raise(RaiseLevelCommand raise)

@@ -96,9 +96,11 @@ internal static class RecordsInMemory
             yield return message;
         }
 
-        foreach (var (name, next) in topic.Readers)
+        foreach (var (name, consumer) in topic.Readers)
         {
-            yield return (topic.Readers.GetType(), bit => topic.Readers[name] = next ^ (1L << (bit % 64)));
+            yield return (topic.Readers.GetType(), bit =>
+                topic.Readers[name] = consumer with { Next = consumer.Next ^ (1L << (bit % 64)) }
+            );
         }
 
         foreach (var offset in topic.Skipped)
@@ -164,7 +166,7 @@ internal static class RecordsInMemory
             ),
         };
 
-    private static IEnumerable<FieldInfo> Fields(Type type)
+    public static IEnumerable<FieldInfo> Fields(Type type)
     {
         for (var declaring = type; declaring is not null; declaring = declaring.BaseType)
         {

@@ -67,7 +67,7 @@ public sealed class RegisterTests
     public void A_closed_period_gives_no_number_and_says_since_when()
     {
         Issue(LastDay, key: "before");
-        _driver.Taken = new Taken(ClockMs: 5000, TopicRoom: 0);
+        _driver.ClockMs = 5000;
         Assert.Equal(CommandStatus.Ok, _driver.Apply(new ClosePeriodCommand("invoices", "2026")).Status);
         var refused = Issue(LastDay);
         Assert.Equal((CommandStatus.PeriodClosed, 5000), (refused.Status, refused.KeyExpiresMs));

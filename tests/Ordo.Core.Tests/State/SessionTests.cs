@@ -171,17 +171,21 @@ public sealed class SessionTests
         var byKey = _driver.Apply(keyed);
         var restored = Images.Restore(_driver.State.Image());
 
-        Assert.True(restored.TryFindAnswer(new SessionPlace(id, 1, 1), new NextCommand("a"), out var answer));
+        Assert.True(
+            restored.TryFindAnswer(new SessionPlace(id, 1, 1), new NextCommand("a"), Principal.System, out var answer)
+        );
         Assert.Equal(byNumber, answer);
-        Assert.True(restored.TryFindAnswer(new SessionPlace(id, 1, 1), new NextCommand("b"), out answer));
+        Assert.True(
+            restored.TryFindAnswer(new SessionPlace(id, 1, 1), new NextCommand("b"), Principal.System, out answer)
+        );
         Assert.Equal(CommandResult.Of(CommandStatus.NumberReused), answer);
-        Assert.True(restored.TryFindAnswer(new SessionPlace(id, 2, 1), keyed, out answer));
+        Assert.True(restored.TryFindAnswer(new SessionPlace(id, 2, 1), keyed, Principal.System, out answer));
         Assert.Equal(byKey, answer);
-        Assert.True(restored.TryFindAnswer(null, keyed, out _));
-        Assert.False(restored.TryFindAnswer(null, keyed with { Count = 3 }, out _));
-        Assert.False(restored.TryFindAnswer(null, keyed with { Key = null }, out _));
-        Assert.False(restored.TryFindAnswer(new SessionPlace(id, 2, 1), new NextCommand("a"), out _));
-        Assert.False(restored.TryFindAnswer(null, new RemoveSequenceCommand("a"), out _));
+        Assert.True(restored.TryFindAnswer(null, keyed, Principal.System, out _));
+        Assert.False(restored.TryFindAnswer(null, keyed with { Count = 3 }, Principal.System, out _));
+        Assert.False(restored.TryFindAnswer(null, keyed with { Key = null }, Principal.System, out _));
+        Assert.False(restored.TryFindAnswer(new SessionPlace(id, 2, 1), new NextCommand("a"), Principal.System, out _));
+        Assert.False(restored.TryFindAnswer(null, new RemoveSequenceCommand("a"), Principal.System, out _));
     }
 
     [Fact]

@@ -10,6 +10,8 @@ internal sealed class TopicModel(StateLimits limits)
 {
     private readonly SortedDictionary<string, Topic> _topics = new(StringComparer.Ordinal);
 
+    private long _quota = Quotas.Default.TopicBytes;
+
     public int KeyCount => _topics.Values.Sum(topic => topic.Keys.Count);
 
     private long Bytes => _topics.Values.Sum(topic => topic.Bytes);
@@ -82,12 +84,15 @@ internal sealed class TopicModel(StateLimits limits)
         }
     }
 
-    public CommandResult Execute(Command command, Taken taken, Moment now, bool areKeysFull)
+    public CommandResult Execute(Command command, long clockMs, Moment now, bool areKeysFull)
     {
         switch (command)
         {
             case PublishCommand publish:
-                return Publish(publish, taken, now, areKeysFull);
+                return Publish(publish, clockMs, now, areKeysFull);
+            case SetQuotasCommand set:
+                _quota = set.Quotas.TopicBytes;
+                return CommandResult.Of(CommandStatus.Ok);
             case SetTopicCommand set:
                 return Set(set, now);
             case RemoveTopicCommand remove:
@@ -97,7 +102,7 @@ internal sealed class TopicModel(StateLimits limits)
             case SkipMessageCommand skip:
                 return On(skip.Topic, topic => topic.Skip(skip.Offset));
             case CheckpointPartCommand part:
-                return On(part.Topic, topic => Add(topic, part, taken.TopicRoom));
+                return On(part.Topic, topic => Add(topic, part, _quota));
             default:
                 var seal = (SealCheckpointCommand)command;
                 return On(seal.Topic, topic => topic.Seal(seal, now.TimeMs));
@@ -132,7 +137,7 @@ internal sealed class TopicModel(StateLimits limits)
     private CommandResult On(string name, Func<Topic, CommandStatus> execute) =>
         CommandResult.Of(_topics.TryGetValue(name, out var topic) ? execute(topic) : CommandStatus.NotFound);
 
-    private CommandResult Publish(PublishCommand publish, Taken taken, Moment now, bool areKeysFull)
+    private CommandResult Publish(PublishCommand publish, long clockMs, Moment now, bool areKeysFull)
     {
         _topics.TryGetValue(publish.Topic, out var topic);
         if (publish.Key is not null && topic is not null && topic.Keys.TryGetValue(publish.Key, out var known))
@@ -155,12 +160,15 @@ internal sealed class TopicModel(StateLimits limits)
             return CommandResult.Of(CommandStatus.KeysFull);
         }
 
-        if (
-            (topic is null && _topics.Count >= limits.MaxTopics)
-            || !HasRoom(topic, publish, taken.TopicRoom, now.TimeMs)
-        )
+        if (topic is null && _topics.Count >= limits.MaxTopics)
         {
             return CommandResult.Of(CommandStatus.TopicsFull);
+        }
+
+        var bytesBefore = Bytes;
+        if (!HasRoom(topic, publish, _quota, now.TimeMs))
+        {
+            return CommandResult.Of(CommandStatus.MessagesFull);
         }
 
         topic ??= _topics[publish.Topic] = new Topic { Id = now.Position };
@@ -175,14 +183,14 @@ internal sealed class TopicModel(StateLimits limits)
         topic.Messages.AddRange(
             publish.Messages.Select(message => new Message(
                 ++topic.Last,
-                taken.ClockMs,
+                clockMs,
                 now.TimeMs,
                 message.Type,
                 message.Data.ToArray()
             ))
         );
         topic.Trim(now.TimeMs);
-        Assert.True(Bytes <= taken.TopicRoom, "No room is exceeded.");
+        Assert.True(Bytes <= Math.Max(_quota, bytesBefore), "Messages grew beyond the quota.");
         if (publish.Key is not null)
         {
             topic.Keys[publish.Key] = (publish, answer);
@@ -204,7 +212,7 @@ internal sealed class TopicModel(StateLimits limits)
 
         return HasRoom(
             topic,
-            bytes + (24 * publish.Messages.Count) - (topic?.Messages.Take(going).Sum(each => each.Bytes) ?? 0),
+            bytes + (32 * publish.Messages.Count) - (topic?.Messages.Take(going).Sum(each => each.Bytes) ?? 0),
             room
         );
     }
@@ -213,13 +221,13 @@ internal sealed class TopicModel(StateLimits limits)
     {
         foreach (var each in _topics.Values.OrderBy(each => each != topic))
         {
-            while (Bytes + bytes > room && each.FirstMayGo && each.Checkpoints.Count > 0)
+            while (bytes > 0 && Bytes + bytes > room && each.FirstMayGo && each.Checkpoints.Count > 0)
             {
                 each.Messages.RemoveAt(0);
             }
         }
 
-        return Bytes + bytes <= room;
+        return bytes <= 0 || Bytes + bytes <= room;
     }
 
     private CommandResult Set(SetTopicCommand set, Moment now)
@@ -258,7 +266,7 @@ internal sealed class TopicModel(StateLimits limits)
 
         if (before == 0 && _topics.Values.Sum(each => each.Readers.Count) >= limits.MaxTopics)
         {
-            return CommandStatus.TopicsFull;
+            return CommandStatus.ConsumersFull;
         }
 
         topic.Readers[move.Reader] = move.Back ? move.Next : Math.Max(before, move.Next);
@@ -273,10 +281,10 @@ internal sealed class TopicModel(StateLimits limits)
             return CommandStatus.CheckpointLost;
         }
 
-        var bytes = part.Data.Length + 13 - (begins ? topic.Upload?.Bytes ?? 0 : 0);
+        var bytes = part.Data.Length + 21 - (begins ? topic.Upload?.Bytes ?? 0 : 0);
         if (!HasRoom(topic, bytes, room) && !HasRoom(topic, bytes, room + (room / 4)))
         {
-            return CommandStatus.TopicsFull;
+            return CommandStatus.MessagesFull;
         }
 
         topic.Upload = begins ? new Checkpoint(part.Upload, 0, []) : topic.Upload;
@@ -398,12 +406,12 @@ internal sealed class TopicModel(StateLimits limits)
         public bool IsSkipped { get; set; }
 
         public long Bytes { get; } =
-            1 + VarLength(Offset) + VarLength(ClockMs) + VarLength(TimeMs) + 1 + Type.Length + Data.Length;
+            1 + VarLength(Offset) + VarLength(ClockMs) + VarLength(TimeMs) + 2 + Type.Length + Data.Length;
     }
 
     private sealed record Checkpoint(ulong Id, long Offset, List<byte[]> Parts)
     {
-        public long Bytes => Parts.Sum(part => part.Length + 13);
+        public long Bytes => Parts.Sum(part => part.Length + 21);
     }
 }
 

@@ -35,9 +35,9 @@ public sealed class TopicTests
     [Fact]
     public void A_clock_that_is_wrong_by_any_amount_stops_nothing()
     {
-        _topics.Driver.Taken = new Taken(long.MinValue, 1000);
+        _topics.Driver.ClockMs = long.MinValue;
         _topics.Publish("a");
-        _topics.Driver.Taken = new Taken(long.MaxValue, 1000);
+        _topics.Driver.ClockMs = long.MaxValue;
         _topics.Publish("b");
         Assert.Equal([0, CommandCodec.MaxTimeMs], _topics.Read(1)!.Messages.Select(each => each.TimeMs));
     }
@@ -59,13 +59,14 @@ public sealed class TopicTests
     [Fact]
     public void A_session_asks_for_a_refused_publication_again_under_the_same_number_once_the_level_or_the_room_is_there()
     {
-        var driver = new Driver { Taken = default };
+        var driver = new Driver();
+        driver.SetTopicQuota(0);
         var request = new SessionPlace(driver.OpenSession(), 1, 1);
         var publish = new PublishCommand("t", [new MessageContent(default)]);
         Assert.Equal(CommandStatus.LevelTooLow, driver.Apply(publish, request).Status);
         driver.Apply(new RaiseLevelCommand(FeatureLevel.Topics));
-        Assert.Equal(CommandStatus.TopicsFull, driver.Apply(publish, request).Status);
-        driver.Taken = new Taken(0, 1000);
+        Assert.Equal(CommandStatus.MessagesFull, driver.Apply(publish, request).Status);
+        driver.SetTopicQuota(1000);
         Assert.Equal(
             (CommandStatus.Ok, false),
             (driver.Apply(publish, request).Status, driver.State.Topics.Count == 0)
@@ -127,11 +128,13 @@ public sealed class TopicTests
         var answer = _topics.Apply(publish);
         var state = Images.Restore(_topics.State.Image());
 
-        Assert.True(state.TryFindAnswer(session: null, publish, out var found));
+        Assert.True(state.TryFindAnswer(session: null, publish, Principal.System, out var found));
         Assert.Equal(answer, found);
-        Assert.False(state.TryFindAnswer(session: null, publish with { Key = "other" }, out _));
-        Assert.False(state.TryFindAnswer(session: null, publish with { CreateIfMissing = false }, out _));
-        Assert.False(state.TryFindAnswer(session: null, publish with { Key = null }, out _));
+        Assert.False(state.TryFindAnswer(session: null, publish with { Key = "other" }, Principal.System, out _));
+        Assert.False(
+            state.TryFindAnswer(session: null, publish with { CreateIfMissing = false }, Principal.System, out _)
+        );
+        Assert.False(state.TryFindAnswer(session: null, publish with { Key = null }, Principal.System, out _));
     }
 
     [Fact]
@@ -236,7 +239,7 @@ public sealed class TopicTests
         topics.Apply(new MoveReaderCommand("t", "r", 1));
         Assert.Equal(CommandStatus.TopicsFull, topics.Refused(new PublishCommand("u", [new MessageContent(default)])));
         Assert.Equal(CommandStatus.TopicsFull, topics.Refused(new SetTopicCommand("u", default)));
-        Assert.Equal(CommandStatus.TopicsFull, topics.Refused(new MoveReaderCommand("t", "s", 1)));
+        Assert.Equal(CommandStatus.ConsumersFull, topics.Refused(new MoveReaderCommand("t", "s", 1)));
         Assert.Equal(CommandStatus.NoMessage, topics.Refused(new MoveReaderCommand("t", "s", 0)));
         Assert.Equal(CommandStatus.Ok, topics.Publish("b").Status);
         Assert.Equal(CommandStatus.Ok, topics.Apply(new MoveReaderCommand("t", "r", 2)).Status);
@@ -359,13 +362,13 @@ public sealed class TopicTests
             var topics = new TopicDriver(Traffic.Limits);
             for (var step = 0; step < 1000; step++)
             {
-                topics.Driver.Taken = traffic.Taken();
+                topics.Driver.ClockMs = traffic.ClockMs();
                 var (before, bytes, command) = (topics.State.Held(), topics.State.Topics.Bytes, traffic.Command());
                 var result = topics.Apply(command);
                 traffic.Saw(command, result);
                 var isRefused = result.Status is not (CommandStatus.Ok or CommandStatus.CheckpointOld);
                 var hasMadeRoom =
-                    result.Status == CommandStatus.TopicsFull
+                    result.Status == CommandStatus.MessagesFull
                     && topics.State.Topics.Bytes < bytes
                     && topics.State.Topics.List("", 100).Any(view => view.Checkpoint > 0);
                 Assert.True(
@@ -402,7 +405,7 @@ internal sealed class TopicDriver
 
     public long Room
     {
-        set => Driver.Taken = Driver.Taken with { TopicRoom = value };
+        set => Driver.SetTopicQuota(value);
     }
 
     public CommandResult Apply(Command command) => Driver.Apply(command);

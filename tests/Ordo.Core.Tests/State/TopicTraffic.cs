@@ -11,8 +11,7 @@ internal sealed class TopicTraffic(ulong seed)
     private readonly SeededRandom _random = new(~seed);
     private long _last = 1;
 
-    /// <summary>What the member adds. Members may be set up with different rooms.</summary>
-    public Taken Taken() => new(_random.Between(0, 1000), _random.Chance(0.9) ? 900 : _random.Between(0, 1200));
+    public long ClockMs() => _random.Between(0, 1000);
 
     /// <summary>Tells what came of a command, so that later ones speak of offsets that there are.</summary>
     public void Saw(Command command, CommandResult result)
@@ -24,8 +23,14 @@ internal sealed class TopicTraffic(ulong seed)
     }
 
     public Command Command() =>
-        _random.Below(40) switch
+        _random.Below(42) switch
         {
+            >= 40 => new SetQuotasCommand(
+                Quotas.Default with
+                {
+                    TopicBytes = _random.Chance(0.8) ? 900 : _random.Between(0, 1200),
+                }
+            ),
             0 => new RaiseLevelCommand(FeatureLevel.Topics),
             1 when _random.Chance(0.3) => new RemoveTopicCommand(Name()),
             < 5 => new SetTopicCommand(Name(), Limits(), _random.Chance(0.7)),

@@ -52,7 +52,7 @@ internal sealed class Traffic(ulong seed, bool ofTopics = false)
             _timeMs,
             session,
             command,
-            command.Level > FeatureLevel.First ? _topics.Taken() : default
+            command.Level > FeatureLevel.First ? _topics.ClockMs() : 0
         );
         _before.Add(envelope);
         return envelope;
@@ -69,7 +69,7 @@ internal sealed class Traffic(ulong seed, bool ofTopics = false)
             envelope.TimeMs,
             envelope.Session,
             envelope.Command,
-            envelope.Taken
+            envelope.ClockMs
         );
         return _writer.ToArray();
     }

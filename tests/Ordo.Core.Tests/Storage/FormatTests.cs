@@ -19,7 +19,7 @@ public sealed class FormatTests
         }
 
         var file = disk.ContentOf("wal-0000000000000001.log");
-        Assert.Equal("4F52444F2D57414C" + "01000000", Hex(file, 0, 12));
+        Assert.Equal("4F52444F2D57414C" + "02000000", Hex(file, 0, 12));
         Assert.Equal(Crc32C.Of(file.AsSpan(0, 12)), UInt32(file, 12));
         Assert.Equal(Cluster + "02000000", Hex(file, 16, 20));
         Assert.Equal(Crc32C.Of(file.AsSpan(40, 24), Crc32C.Of(file.AsSpan(0, 36))), UInt32(file, 36));
@@ -38,7 +38,7 @@ public sealed class FormatTests
         var state = TestLog.Payload(1, (256 * 1024) + 3);
         SnapshotStore.Open(disk, TestLog.Identity).Save(0x1234, 5, writer => writer.Write(state));
         var file = disk.ContentOf("snapshot-0000000000001234-0000000000000005.snap");
-        Assert.Equal("4F52444F534E4150" + "01000000", Hex(file, 0, 12));
+        Assert.Equal("4F52444F534E4150" + "02000000", Hex(file, 0, 12));
         Assert.Equal(Crc32C.Of(file.AsSpan(0, 12)), UInt32(file, 12));
         Assert.Equal(Cluster + "02000000", Hex(file, 16, 20));
         Assert.Equal(Crc32C.Of(file.AsSpan(40, 24), Crc32C.Of(file.AsSpan(0, 36))), UInt32(file, 36));
@@ -58,7 +58,7 @@ public sealed class FormatTests
         var disk = new MemoryDisk();
         SmallFile.Save(disk, "boot", [1, 2, 3]);
         var file = disk.ContentOf("boot");
-        Assert.Equal("4F52444F46494C45" + "01000000", Hex(file, 0, 12));
+        Assert.Equal("4F52444F46494C45" + "02000000", Hex(file, 0, 12));
         Assert.Equal(Crc32C.Of(file.AsSpan(0, 12)), UInt32(file, 12));
         Assert.Equal("03000000", Hex(file, 16, 4));
         Assert.Equal(Crc32C.Of(file.AsSpan(24), Crc32C.Of(file.AsSpan(16, 4))), UInt32(file, 20));

@@ -1,6 +1,8 @@
 using System.Net;
-using Ordo.Server.Access;
+using System.Net.Sockets;
+using System.Text;
 using Ordo.Server.Tests.Hosting;
+using static Ordo.Server.Tests.Access.Users;
 
 namespace Ordo.Server.Tests.Access;
 
@@ -32,22 +34,99 @@ public sealed class RevocationTests
         Assert.Equal(HttpStatusCode.Unauthorized, (await poll).Status);
     }
 
-    /// <summary>Creates a user with a permission on all names, and returns that user's authorization header.</summary>
-    private static async Task<(string, string)> GrantAsync(
-        Api api,
-        string user,
-        string permission,
-        params (string, string)[] headers
-    )
+    [Fact]
+    public async Task A_member_that_missed_a_revocation_serves_nothing_to_that_user_without_a_quorum()
     {
-        var token = $"token-of-{user}";
-        var hash = Convert.ToHexString(AccessGate.DigestOf(token));
-        var response = await api.PutAsync(
-            $"/v1/access/{user}",
-            $$"""{"tokenSha256":"{{hash}}","{{permission}}":[""]}""",
-            headers
+        await using var cluster = new Cluster(3);
+        var (admin, fired) = await StartWithTwoAdminsAsync(cluster);
+        await cluster.StopAsync(3);
+        await Until.TrueAsync("the user is revoked", async () =>
+            (await cluster.Api(1).DeleteAsync("/v1/access/fired", admin)).Status
+                is HttpStatusCode.NoContent
+                    or HttpStatusCode.NotFound
         );
-        Assert.Equal(HttpStatusCode.OK, response.Status);
-        return ("Authorization", $"Bearer {token}");
+        await cluster.StopAsync(1);
+        await cluster.StopAsync(2);
+
+        cluster.With = options => options with { Deadline = TimeSpan.FromMilliseconds(100) };
+        await cluster.StartAsync(3);
+
+        var api = cluster.Api(3);
+        (string Method, string Path)[] requests =
+        [
+            ("GET", "/v1/sequences/ids?read=local"),
+            ("GET", "/v1/access?read=local"),
+            ("GET", "/v1/cluster/backup?read=local"),
+            ("POST", "/v1/cluster/transfer-leader"),
+            ("POST", "/v1/sequences/ids/next"),
+        ];
+        foreach (var (method, path) in requests)
+        {
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, (await api.SendAsync(method, path, headers: fired)).Status);
+        }
+
+        // The status needs no quorum, but it does need a user.
+        await Until.TrueAsync("the status is served", async () =>
+            (await api.SendAsync("GET", "/v1/cluster", headers: admin)).Status == HttpStatusCode.OK
+        );
+        Assert.Equal(HttpStatusCode.Unauthorized, (await api.GetAsync("/v1/cluster")).Status);
+    }
+
+    [Theory]
+    [InlineData("PUT /v1/access/backdoor", """{"admin":[""]}""")]
+    [InlineData("PUT /v1/topics/news/checkpoint?offset=1", "state")]
+    [InlineData("POST /v1/cluster/members", """{"remove":1}""")]
+    [InlineData("POST /v1/cluster/transfer-leader", """{"to":1}""")]
+    public async Task A_request_whose_body_arrives_after_the_revocation_is_rejected(string request, string body)
+    {
+        await using var cluster = new Cluster(1);
+        var (admin, fired) = await StartWithTwoAdminsAsync(cluster);
+        var api = cluster.Api(1);
+        var cancellation = TestContext.Current.CancellationToken;
+        await api.SendAsync("POST", Messages, "first", "text/plain", admin);
+        using var client = new TcpClient();
+        await client.ConnectAsync(api.Address.Host, api.Address.Port, cancellation);
+        using var response = new StreamReader(client.GetStream());
+
+        // The server sends "100 Continue" when the endpoint starts to read, which shows that it has been admitted.
+        var head =
+            $"{request} HTTP/1.1\r\nHost: localhost\r\nAuthorization: {fired.Item2}\r\nExpect: 100-continue\r\n"
+            + $"Content-Type: application/json\r\nContent-Length: {body.Length}\r\n\r\n";
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(head), cancellation);
+        Assert.Equal("HTTP/1.1 100 Continue", await response.ReadLineAsync(cancellation));
+        await response.ReadLineAsync(cancellation);
+        await api.DeleteAsync("/v1/access/fired", admin);
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(body), cancellation);
+
+        Assert.Equal("HTTP/1.1 401 Unauthorized", await response.ReadLineAsync(cancellation));
+    }
+
+    [Fact]
+    public async Task An_admin_who_replaces_their_own_token_gets_the_response()
+    {
+        await using var cluster = new Cluster(1);
+        var (admin, _) = await StartWithTwoAdminsAsync(cluster);
+        var body = $$"""{"tokenSha256":"{{new string('0', 64)}}","admin":[""]}""";
+
+        Assert.Equal(HttpStatusCode.OK, (await cluster.Api(1).PutAsync("/v1/access/root", body, admin)).Status);
+        Assert.Equal(
+            HttpStatusCode.Unauthorized,
+            (await cluster.Api(1).PutAsync("/v1/access/root", body, admin)).Status
+        );
+    }
+
+    private static async Task<((string, string) Admin, (string, string) Fired)> StartWithTwoAdminsAsync(Cluster cluster)
+    {
+        await Task.WhenAll(cluster.Members.Select(member => cluster.StartAsync(member.Id)));
+        var admin = await GrantAsync(cluster.Api(1), "root", "admin");
+        var fired = await GrantAsync(cluster.Api(1), "fired", "admin", admin);
+        var last = cluster.Api(cluster.Members.Count);
+        await Until.TrueAsync("the last member has applied the users", async () =>
+            (await last.SendAsync("GET", "/v1/access", headers: fired)).Status == HttpStatusCode.OK
+        );
+        await Until.TrueAsync("the last member serves commands", async () =>
+            (await last.PostAsync("/v1/sequences/ids/next", fired)).Status == HttpStatusCode.OK
+        );
+        return (admin, fired);
     }
 }

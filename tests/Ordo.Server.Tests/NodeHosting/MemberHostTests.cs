@@ -23,7 +23,7 @@ public sealed class MemberHostTests : IDisposable
     public async Task Who_waits_for_a_leader_when_the_member_stops_gets_an_answer()
     {
         await using var host = Start(members: 3);
-        var command = host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline);
+        var command = host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline);
         var read = host.ReadAsync(_ => true, local: false, LongDeadline);
         await host.ReadAsync(_ => true, local: true, LongDeadline); // By now both were turned.
         await host.StopAsync();
@@ -43,7 +43,10 @@ public sealed class MemberHostTests : IDisposable
     {
         var watched = new WatchedDisk(_disk);
         await using var host = Start(members: 1, watched);
-        Assert.Equal(1, (await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline)).Result.First);
+        Assert.Equal(
+            1,
+            (await host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline)).Result.First
+        );
 
         var (flushes, fail) = (NewSignal(), new ManualResetEventSlim());
         watched.OnFlush = () =>
@@ -52,7 +55,7 @@ public sealed class MemberHostTests : IDisposable
             fail.Wait();
             throw new IOException("The disk is gone.");
         };
-        var under = host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline);
+        var under = host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline);
         await flushes.Task.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
 
         var (turning, goOn) = (NewSignal(), new ManualResetEventSlim());
@@ -67,7 +70,7 @@ public sealed class MemberHostTests : IDisposable
             LongDeadline
         );
         await turning.Task.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
-        var behind = host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline);
+        var behind = host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline);
         fail.Set();
         Assert.Contains(
             "The disk is gone.",
@@ -85,7 +88,7 @@ public sealed class MemberHostTests : IDisposable
             (await behind.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken)).Failure!.Value.Kind
         );
         Assert.True((await holding).Value);
-        var late = await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline);
+        var late = await host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline);
         Assert.Contains("stopping", late.Failure!.Value.Reason, StringComparison.Ordinal);
     }
 
@@ -94,9 +97,12 @@ public sealed class MemberHostTests : IDisposable
     {
         await using var host = Start(members: 1);
         await Assert.ThrowsAsync<ArgumentException>(() =>
-            host.SubmitAsync(new NextCommand("a", Count: -1), session: null, LongDeadline)
+            host.SubmitAsync(Principal.System, new NextCommand("a", Count: -1), session: null, LongDeadline)
         );
-        Assert.Equal(1, (await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline)).Result.First);
+        Assert.Equal(
+            1,
+            (await host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline)).Result.First
+        );
     }
 
     [Fact]
@@ -135,7 +141,16 @@ public sealed class MemberHostTests : IDisposable
         Assert.DoesNotContain("Update it.", ((IPeerHost)host).Take(old), StringComparison.Ordinal);
         Assert.Equal(
             CommandStatus.Ok,
-            (await host.SubmitAsync(new SetTopicCommand("news", default), session: null, LongDeadline)).Result.Status
+            (
+                await host.SubmitAsync(
+                    Principal.System,
+                    new SetTopicCommand("news", default),
+                    session: null,
+                    LongDeadline
+                )
+            )
+                .Result
+                .Status
         );
         Assert.EndsWith("Update it.", ((IPeerHost)host).Take(old), StringComparison.Ordinal);
     }
@@ -160,12 +175,15 @@ public sealed class MemberHostTests : IDisposable
         copy.Kill();
         await using (var host = StartAgain(members: 3, copy))
         {
-            var waits = host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline);
+            var waits = host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline);
             Assert.NotNull(((IPeerHost)host).Take(HelloOf(host, acknowledged)));
             Assert.Equal(FailureKind.NotDone, (await waits).Failure!.Value.Kind);
             Assert.Contains(
                 "older copy",
-                (await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline)).Failure!.Value.Reason,
+                (await host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline))
+                    .Failure!
+                    .Value
+                    .Reason,
                 StringComparison.Ordinal
             );
             Assert.Contains("older copy", Assert.Single(_lines.From(LogLevel.Error)), StringComparison.Ordinal);
@@ -178,7 +196,10 @@ public sealed class MemberHostTests : IDisposable
             host.Start();
             Assert.Contains(
                 "older copy",
-                (await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline)).Failure!.Value.Reason,
+                (await host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline))
+                    .Failure!
+                    .Value
+                    .Reason,
                 StringComparison.Ordinal
             );
         }
@@ -198,7 +219,10 @@ public sealed class MemberHostTests : IDisposable
         Assert.NotNull(((IPeerHost)host).Take(HelloOf(host, default)));
         Assert.Contains(
             "is damaged at offset 64",
-            (await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline)).Failure!.Value.Reason,
+            (await host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline))
+                .Failure!
+                .Value
+                .Reason,
             StringComparison.Ordinal
         );
         Assert.Contains("wal-0000000000000001.log", _disk.List());
@@ -249,14 +273,17 @@ public sealed class MemberHostTests : IDisposable
     {
         var watched = new WatchedDisk(_disk);
         var host = Start(members: 1, watched);
-        Assert.Equal(1, (await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline)).Result.First);
+        Assert.Equal(
+            1,
+            (await host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline)).Result.First
+        );
         var (hangs, answers) = (NewSignal(), new ManualResetEventSlim());
         watched.OnFlush = () =>
         {
             hangs.TrySetResult();
             answers.Wait();
         };
-        var under = host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline);
+        var under = host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline);
         await hangs.Task.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
         await host.DisposeAsync().AsTask().WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
         Assert.Equal(
@@ -303,11 +330,11 @@ public sealed class MemberHostTests : IDisposable
 
         var callers = new Counting[] { new(), new(), new() };
         var term = new Term(1000);
-        Assert.Null(host.TrySubmit(callers[0], new NextCommand("a"), session: null, LongDeadline));
+        Assert.Null(host.TrySubmit(callers[0], Principal.System, new NextCommand("a"), session: null, LongDeadline));
         await ((IPeerHost)host).TakeAsync(new MemberId(2), new Heartbeat(term, default, 1));
-        Assert.Null(host.TrySubmit(callers[1], new NextCommand("a"), session: null, LongDeadline));
+        Assert.Null(host.TrySubmit(callers[1], Principal.System, new NextCommand("a"), session: null, LongDeadline));
         await ((IPeerHost)host).TakeAsync(new MemberId(3), new Heartbeat(term, default, 1));
-        Assert.Null(host.TrySubmit(callers[2], new NextCommand("a"), session: null, LongDeadline));
+        Assert.Null(host.TrySubmit(callers[2], Principal.System, new NextCommand("a"), session: null, LongDeadline));
         goOn.Set();
         Assert.True((await holding).Value);
         Assert.Contains(
@@ -328,11 +355,17 @@ public sealed class MemberHostTests : IDisposable
         host.Start();
         Assert.Equal(
             FailureKind.NotDone,
-            (await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline)).Failure!.Value.Kind
+            (await host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline))
+                .Failure!
+                .Value
+                .Kind
         );
         _disk.CapacityBytes = long.MaxValue;
         await host.Running.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
-        Assert.Equal(1, (await host.SubmitAsync(new NextCommand("a"), session: null, LongDeadline)).Result.First);
+        Assert.Equal(
+            1,
+            (await host.SubmitAsync(Principal.System, new NextCommand("a"), session: null, LongDeadline)).Result.First
+        );
     }
 
     [Fact]

@@ -85,7 +85,14 @@ public sealed class MessageEventsTests
         host.Start();
         await host.Running;
         Assert.Null(
-            (await host.SubmitAsync(new SetTopicCommand("quiet", default), session: null, Until.Limit)).Failure
+            (
+                await host.SubmitAsync(
+                    Principal.System,
+                    new SetTopicCommand("quiet", default),
+                    session: null,
+                    Until.Limit
+                )
+            ).Failure
         );
 
         var (clock, answer) = (new HandClock(), new Pipe());

@@ -2,50 +2,25 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Reflection;
 using Ordo.Machine;
-using Ordo.Node.Wire;
-using Ordo.State;
 using Ordo.Storage;
 
 namespace Ordo.Node.Tests.Directories;
 
-/// <summary>
-/// Directories of three members as the first release left them, on the 19th of December 2026: 2 500 keyed ids of
-/// <c>invoices</c>, and <c>tickets</c> from 100 in steps of 10 with one id taken in a session and one with a key, in a
-/// snapshot and the log behind it.
-/// </summary>
+/// <summary>Uses the data directories of three members that an earlier version wrote in format 1.</summary>
 public sealed class OlderDirectoryTests
 {
-    private static readonly DateTimeOffset AnHourLater = new(2026, 12, 19, 1, 12, 0, TimeSpan.Zero);
-
     [Fact]
-    public void A_cluster_of_the_first_release_goes_on_with_its_ids_keys_and_sessions()
+    public void Every_file_of_an_earlier_format_is_rejected_and_left_unchanged()
     {
-        var disks = Load();
-        var identity = RosterCodec.TryRead(SmallFile.TryLoad(disks[new MemberId(1)], "member")!)!;
-        Assert.True(identity.Started);
-        Assert.Empty(identity.Starts);
+        var disk = Load()[new MemberId(1)];
+        var files = disk.List().Order().ToList();
+        var identity = new LogIdentity(Guid.NewGuid(), new MemberId(1));
 
-        var trio = new Trio(
-            identity.Roster!.Cluster,
-            disks,
-            AnHourLater - DateTimeOffset.FromUnixTimeMilliseconds(Trio.Today)
-        );
-        trio.RunUntil(() => !trio.Leader.IsNone);
-        Assert.Equal((2500, true), Asked(trio, new NextCommand("invoices", Key: "order-2500")));
-        Assert.Equal((7, true), Asked(trio, new NextCommand("invoices", Key: "order-7")));
-        Assert.Equal((2501, false), Asked(trio, new NextCommand("invoices", Key: "order-2501")));
-        Assert.Equal((100, true), Asked(trio, new NextCommand("tickets"), new SessionPlace(2, 1, 1)));
-        Assert.Equal((110, true), Asked(trio, new NextCommand("tickets", Key: "last")));
-        Assert.Equal((120, false), Asked(trio, new NextCommand("tickets")));
-        trio.RunFor(1000); // By now everybody has compared its state with the others'.
-        Assert.Single(disks.Keys.Select(id => trio[id].State.Hash).Distinct());
-    }
+        var error = Assert.Throws<FormatOlderException>(() => SmallFile.TryLoad(disk, "member"));
+        Assert.Throws<FormatOlderException>(() => MemberStorage.Open(disk, identity, new WalOptions(), 1));
 
-    private static (long First, bool Repeated) Asked(Trio trio, NextCommand command, SessionPlace? session = null)
-    {
-        var caller = trio.Submit(trio.Leader, command, session);
-        trio.RunUntil(() => caller.Result is not null);
-        return (caller.Result!.Value.First, caller.Result!.Value.Repeated);
+        Assert.Contains("an earlier version of Ordo wrote", error.Message, StringComparison.Ordinal);
+        Assert.Equal(files, disk.List().Order());
     }
 
     private static Dictionary<MemberId, MemoryDisk> Load()

@@ -70,9 +70,9 @@ public sealed class SmallFileTests
     {
         var disk = new MemoryDisk();
         var bytes = new byte[100];
-        new FilePrefix(FilePrefix.Small.Magic, 2).Write(bytes);
+        new FilePrefix(FilePrefix.Small.Magic, 3).Write(bytes);
         disk.Plant("boot", bytes);
-        Assert.Equal(2U, Assert.Throws<FormatNewerException>(() => SmallFile.TryLoad(disk, "boot")).Found);
+        Assert.Equal(3U, Assert.Throws<FormatNewerException>(() => SmallFile.TryLoad(disk, "boot")).Found);
     }
 
     private static bool TrySave(MemoryDisk disk, ReadOnlySpan<byte> content)

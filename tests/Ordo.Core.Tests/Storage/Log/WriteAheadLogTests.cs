@@ -255,9 +255,9 @@ public sealed class WriteAheadLogTests
         var before = disk.Operations;
         var refusal = Assert.Throws<FormatNewerException>(() => TestLog.Open(disk));
         Assert.Equal(
-            "'wal-0000000000000002.log' has format 7, this program knows up to 1: start a newer ordo on this directory.",
+            "'wal-0000000000000002.log' has format 7, this program knows up to 2: start a newer ordo on this directory.",
             refusal.Message
         );
-        Assert.Equal((7U, 1U, before), (refusal.Found, refusal.Newest, disk.Operations));
+        Assert.Equal((7U, 2U, before), (refusal.Found, refusal.Newest, disk.Operations));
     }
 }

@@ -196,7 +196,7 @@ public sealed class SnapshotStoreTests
         var other = TestLog.Identity with { Member = new MemberId(1) };
         Assert.Throws<WrongIdentityException>(() => SnapshotStore.Open(disk, other));
         var bytes = disk.ContentOf(disk.List()[0]);
-        new FilePrefix(FilePrefix.Snapshot.Magic, 2).Write(bytes);
+        new FilePrefix(FilePrefix.Snapshot.Magic, 3).Write(bytes);
         disk.Plant(disk.List()[0], bytes);
         Assert.Throws<FormatNewerException>(() => SnapshotStore.Open(disk, TestLog.Identity));
     }

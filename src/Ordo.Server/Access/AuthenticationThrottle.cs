@@ -1,0 +1,44 @@
+using System.Net;
+using System.Threading.RateLimiting;
+using Microsoft.AspNetCore.Http;
+using Ordo.Server.Rest;
+
+namespace Ordo.Server.Access;
+
+/// <summary>Limits how often one client address can fail authentication without being slowed down.</summary>
+/// <remarks>
+/// Valid credentials are never throttled. Many clients can share the address of a proxy, and one of them must not be
+/// able to lock out the others.
+/// </remarks>
+internal sealed class AuthenticationThrottle : IDisposable
+{
+    public const int Burst = 50;
+
+    /// <summary>How long the response to a failure beyond the limit is delayed.</summary>
+    public static readonly TimeSpan Delay = TimeSpan.FromSeconds(1);
+
+    private readonly PartitionedRateLimiter<IPAddress> _failures = PartitionedRateLimiter.Create<IPAddress, IPAddress>(
+        address => RateLimitPartition.GetTokenBucketLimiter(address, _ => new TokenBucketRateLimiterOptions
+            {
+                TokenLimit = Burst,
+                TokensPerPeriod = 2,
+                ReplenishmentPeriod = TimeSpan.FromSeconds(1),
+            })
+    );
+
+    public static Problem TooManyFailures { get; } =
+        new(
+            StatusCodes.Status429TooManyRequests,
+            "too-many-failures",
+            "Authentication failed, and has failed too often from this address. Send a valid token or certificate."
+        );
+
+    /// <summary>Counts a failure. Returns false if the address has exceeded its limit.</summary>
+    public bool TryCountFailure(IPAddress? address)
+    {
+        using var lease = _failures.AttemptAcquire(address ?? IPAddress.None);
+        return lease.IsAcquired;
+    }
+
+    public void Dispose() => _failures.Dispose();
+}

@@ -1,0 +1,164 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Ordo.Node.Hosting;
+using Ordo.Server.Rest;
+using Ordo.State;
+
+namespace Ordo.Server.Access;
+
+/// <summary>The client behind one request or stream, identified by its token or else by its certificate.</summary>
+/// <remarks>
+/// Every check uses the users that the member has applied at that moment, so a revocation also affects requests that
+/// are in progress. Those users can be outdated. Commands therefore carry a <see cref="Principal"/>, which is
+/// authorized when they are applied. Other operations use <see cref="ReadAsync"/> or <see cref="AuthorizeAsync"/>.
+/// </remarks>
+internal sealed class Caller
+{
+    private const string BearerScheme = "Bearer ";
+    private const string CommonNameOid = "2.5.4.3"; // RFC 4519, section 2.3.
+
+    private readonly AccessGate _gate;
+    private readonly byte[]? _tokenDigest;
+    private readonly X509Certificate2? _certificate;
+    private IReadOnlyList<AccessUser> _searchedUsers = [];
+    private AccessUser? _user;
+
+    public Caller(AccessGate gate, HttpContext context)
+    {
+        _gate = gate;
+        _certificate = context.Connection.ClientCertificate;
+        var authorization = context.Request.Headers.Authorization.ToString();
+        if (authorization.StartsWith(BearerScheme, StringComparison.OrdinalIgnoreCase))
+        {
+            _tokenDigest = AccessGate.DigestOf(authorization[BearerScheme.Length..].Trim());
+        }
+    }
+
+    public static Problem Unauthenticated { get; } =
+        new(
+            StatusCodes.Status401Unauthorized,
+            "unknown-user",
+            "Authentication required. Send a valid bearer token or client certificate. For the CLI, set ORDO_TOKEN."
+        );
+
+    public bool HasCredentials => _tokenDigest is not null || _certificate is not null;
+
+    /// <summary>The user that the credentials identify now, or null.</summary>
+    public AccessUser? User => UserIn(_gate.Users);
+
+    /// <summary>The principal for the commands of this client.</summary>
+    public Principal Principal =>
+        User switch
+        {
+            null => Principal.Anonymous,
+            var user => _tokenDigest is null ? user.CertificatePrincipal : user.TokenPrincipal,
+        };
+
+    public static Caller Of(HttpContext context) => context.Features.GetRequiredFeature<Caller>();
+
+    /// <summary>Returns the error for a missing permission on a name. An empty name stands for all names.</summary>
+    public static Problem Forbidden(string who, Right right, string name)
+    {
+        var permission = right.ToString().ToLowerInvariant();
+        var target = name.Length == 0 ? "all names" : $"'{name}'";
+        return new Problem(
+            StatusCodes.Status403Forbidden,
+            "forbidden",
+            $"{who} lacks the '{permission}' permission on {target}. An admin can add it with 'ordo access grant'."
+        );
+    }
+
+    /// <summary>Checks a permission against the users that this member has applied. Returns null if it is met.</summary>
+    public Problem? Check(Right right, string name)
+    {
+        var users = _gate.Users;
+        if (users.Count == 0)
+        {
+            return null;
+        }
+
+        if (UserIn(users) is not { } user)
+        {
+            return WhyUnauthenticated(users);
+        }
+
+        return user.May(right, name) ? null : Forbidden($"The user '{user.Name}'", right, name);
+    }
+
+    /// <summary>Checks a permission against the current users, which a quorum confirms first.</summary>
+    /// <returns>Null if the permission is met.</returns>
+    public async Task<Problem?> AuthorizeAsync(Right right, string name, TimeSpan deadline) =>
+        await _gate.CatchUpAsync(deadline) ?? Check(right, name);
+
+    /// <summary>Reads the state, and then checks the permission against users that are at least as new.</summary>
+    /// <param name="local">
+    /// Whether the client accepts stale data. A cluster with users ignores this, because a stale member cannot know
+    /// whether the client has been revoked.
+    /// </param>
+    /// <returns>The outcome of the read, or a denial and no value.</returns>
+    public async Task<(ReadOutcome<T> Outcome, Problem? Denial)> ReadAsync<T>(
+        Right right,
+        string name,
+        Func<OrdoState, T> read,
+        bool local,
+        TimeSpan deadline
+    )
+    {
+        var outcome = await _gate.Host.ReadAsync(read, local && _gate.Users.Count == 0, deadline);
+        return Check(right, name) is { } denial ? (default, denial) : (outcome, null);
+    }
+
+    private AccessUser? UserIn(IReadOnlyList<AccessUser> users)
+    {
+        if (!ReferenceEquals(users, _searchedUsers))
+        {
+            _user = _tokenDigest is { } digest
+                ? users.FirstOrDefault(user => CryptographicOperations.FixedTimeEquals(user.Digest.Span, digest))
+                : UserOfCertificate(users);
+            _searchedUsers = users;
+        }
+
+        return _user;
+    }
+
+    private Problem WhyUnauthenticated(IReadOnlyList<AccessUser> users)
+    {
+        if (_tokenDigest is not null || UserNamedByCertificate(users) is not { } user)
+        {
+            return Unauthenticated;
+        }
+
+        return Unauthenticated with
+        {
+            Detail =
+                $"The certificate is not accepted, because it was already valid when '{user.Name}' was revoked at "
+                + $"{UnixTime.ToText(user.CertificatesAfterMs)}. Issue a certificate whose validity begins later.",
+        };
+    }
+
+    /// <summary>Finds the user that the certificate names, unless it belonged to a revoked user of that name.</summary>
+    private AccessUser? UserOfCertificate(IReadOnlyList<AccessUser> users)
+    {
+        var user = UserNamedByCertificate(users);
+        if (user is not { CertificatesAfterMs: > 0 })
+        {
+            return user;
+        }
+
+        var validFromMs = new DateTimeOffset(_certificate!.NotBefore).ToUnixTimeMilliseconds();
+        return validFromMs > user.CertificatesAfterMs ? user : null;
+    }
+
+    /// <summary>Finds the user whose name is the only common name in the subject of the certificate.</summary>
+    private AccessUser? UserNamedByCertificate(IReadOnlyList<AccessUser> users)
+    {
+        var names = _certificate
+            ?.SubjectName.EnumerateRelativeDistinguishedNames()
+            .Where(part => !part.HasMultipleElements && part.GetSingleElementType().Value == CommonNameOid)
+            .Select(part => part.GetSingleElementValue())
+            .ToList();
+        return names is [var name] ? users.FirstOrDefault(user => user.Name == name) : null;
+    }
+}

@@ -1,0 +1,71 @@
+using System.Net;
+using Ordo.EndToEnd.Tests.Clusters;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>A member with the heap that .NET allows in a container of 512 MiB.</summary>
+public sealed class MemoryLimitTests
+{
+    [Fact]
+    public async Task The_quota_is_reached_before_the_heap_is_and_the_member_restarts_with_it_full()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        using var folder = new TemporaryFolder();
+        var port = MemberPorts.Base(1);
+        var member = $$"""{"id":1,"address":"127.0.0.1","apiPort":{{port}},"peerPort":{{port + 2}},"data":"data"}""";
+        await File.WriteAllTextAsync(
+            folder["ordo.json"],
+            $$$"""{"cluster":{"members":[{{{member}}}]}}""",
+            cancellation
+        );
+        using var api = new MemberApi(1, $"127.0.0.1:{port}");
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
+        var message = new byte[900_000];
+
+        await using (await StartAsync())
+        {
+            // 400 messages would exceed the default quota of 256 MiB, and the heap with it.
+            var attempts = 0;
+            while (!await IsRejectedAsFullAsync())
+            {
+                Assert.True(++attempts < 400, "The quota was never reached.");
+            }
+        }
+
+        await using (await StartAsync())
+        {
+            await Until.TrueAsync("the restarted member still enforces the quota", IsRejectedAsFullAsync);
+            Assert.InRange(
+                (await api.SendAsync(HttpMethod.Get, "v1/topics/t")).Json.GetProperty("last").GetInt64(),
+                30,
+                34
+            );
+        }
+
+        async Task<RunningProgram> StartAsync()
+        {
+            var environment = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "0x18000000" };
+            var process = RunningProgram.Start(
+                folder.Path,
+                Repository.Ordo,
+                ["serve", "--member", "1", "--bootstrap"],
+                environment
+            );
+            await Until.TrueAsync("the member is ready", async () =>
+                process.Exited.IsCompleted || await api.IsReadyAsync()
+            );
+            return process;
+        }
+
+        async Task<bool> IsRejectedAsFullAsync()
+        {
+            using var body = new ByteArrayContent(message);
+            using var response = await http.PostAsync("/v1/topics/t/messages", body, cancellation);
+            return response.StatusCode == HttpStatusCode.ServiceUnavailable
+                && (await response.Content.ReadAsStringAsync(cancellation)).Contains(
+                    "topics-full",
+                    StringComparison.Ordinal
+                );
+        }
+    }
+}

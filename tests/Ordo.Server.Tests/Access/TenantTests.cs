@@ -1,0 +1,112 @@
+using System.Net;
+using Ordo.Server.Access;
+using Ordo.Server.Tests.Hosting;
+using Ordo.State;
+using static Ordo.Server.Tests.Access.Users;
+
+namespace Ordo.Server.Tests.Access;
+
+/// <summary>Users with few permissions can do their work, and cannot block each other.</summary>
+public sealed class TenantTests
+{
+    [Fact]
+    public async Task A_user_over_its_quota_gets_429_and_the_usage_is_listed()
+    {
+        await using var cluster = new Cluster(1) { With = options => options with { TopicRoom = 1024 * 1024 } };
+        await cluster.StartAsync(1);
+        var api = cluster.Api(1);
+        var admin = await GrantAsync(api, "root", "admin");
+        var greedy = await GrantAsync(api, "greedy", "take", admin);
+        var modest = await GrantAsync(api, "modest", "take", admin);
+        Assert.Equal(HttpStatusCode.OK, (await PublishAsync(greedy)).Status);
+
+        var rejected = await PublishAsync(greedy);
+
+        Assert.Equal((HttpStatusCode.TooManyRequests, "topics-full"), (rejected.Status, rejected.Code));
+        Assert.Equal(HttpStatusCode.OK, (await PublishAsync(modest)).Status);
+        var quotas = (await api.SendAsync("GET", "/v1/cluster/quotas", headers: admin)).Json["quotas"]!.AsArray();
+        var row = quotas.Single(row => (string?)row!["user"] == "greedy" && (string?)row["resource"] == "messages")!;
+        Assert.Equal(256 * 1024, (long)row["maxBytes"]!);
+        Assert.InRange((long)row["bytes"]!, 200_000, 200_100);
+
+        await api.PutAsync("/v1/access/greedy", """{"take":[""],"quotaPercent":50}""", admin);
+        Assert.Equal(HttpStatusCode.OK, (await PublishAsync(greedy)).Status);
+
+        Task<Answer> PublishAsync((string, string) user) =>
+            api.SendAsync("POST", "/v1/topics/events/messages", new string('x', 200_000), "text/plain", user);
+    }
+
+    [Theory]
+    [InlineData("/v1/sequences/ids", """{"start":100}""")]
+    [InlineData("/v1/topics/events", """{"maxMessages":5}""")]
+    public async Task A_writer_can_declare_what_an_admin_has_created(string path, string settings)
+    {
+        await using var cluster = new Cluster(1);
+        await cluster.StartAsync(1);
+        var api = cluster.Api(1);
+        var admin = await GrantAsync(api, "root", "admin");
+        var writer = await GrantAsync(api, "shop", "take", admin);
+
+        Assert.Equal(HttpStatusCode.Forbidden, (await api.PutAsync(path, settings, writer)).Status);
+        Assert.Equal(HttpStatusCode.Created, (await api.PutAsync(path, settings, admin)).Status);
+        Assert.Equal(HttpStatusCode.OK, (await api.PutAsync(path, settings, writer)).Status);
+    }
+
+    [Fact]
+    public async Task Failed_authentication_is_throttled_without_locking_out_valid_users()
+    {
+        await using var cluster = new Cluster(1);
+        await cluster.StartAsync(1);
+        var api = cluster.Api(1);
+        var admin = await GrantAsync(api, "root", "admin");
+
+        var guesses = await Task.WhenAll(
+            Enumerable
+                .Range(0, 4 * AuthenticationThrottle.Burst)
+                .Select(guess => api.PostAsync("/v1/sessions", ("Authorization", $"Bearer guess-{guess}")))
+        );
+
+        Assert.Equal(
+            [HttpStatusCode.Unauthorized, HttpStatusCode.TooManyRequests],
+            guesses.Select(response => response.Status).Distinct().Order()
+        );
+        Assert.Equal(HttpStatusCode.Created, (await api.PostAsync("/v1/sessions", admin)).Status);
+    }
+
+    [Fact]
+    public async Task A_member_that_reports_ready_has_its_first_admin()
+    {
+        const string token = "a-token-of-more-than-20";
+        await using var cluster = new Cluster(3) { With = options => options with { FirstAdmin = token } };
+
+        // Two members form a quorum, but users can be created only after the third member has been seen.
+        await Task.WhenAll(cluster.StartAsync(1), cluster.StartAsync(2));
+        await Until.TrueAsync("only the first admin is missing", async () =>
+            (await cluster.Api(1).GetAsync("/health/ready")).Text.Contains("first admin", StringComparison.Ordinal)
+        );
+        await cluster.StartAsync(3);
+        await Until.TrueAsync("the member is ready", async () =>
+            (await cluster.Api(1).GetAsync("/health/ready")).Status == HttpStatusCode.OK
+        );
+
+        var users = await cluster.Api(1).SendAsync("GET", "/v1/access", headers: ("Authorization", $"Bearer {token}"));
+        Assert.Equal("admin", (string?)users.Json["users"]![0]!["name"]);
+    }
+
+    [Fact]
+    public void The_large_requests_of_one_user_leave_memory_for_the_others()
+    {
+        var memory = new RequestMemory(maxBytes: 1000);
+        var greedy = new AccessUser("greedy", default, [new AccessRule(Right.Take, "")]) { Id = 1 };
+
+        using (memory.TryReserve(greedy, 200))
+        {
+            Assert.Null(memory.TryReserve(greedy, 200));
+            using var other = memory.TryReserve(greedy with { Id = 2 }, 200);
+            Assert.NotNull(other);
+            Assert.Null(memory.TryReserve(user: null, 601));
+        }
+
+        Assert.NotNull(memory.TryReserve(user: null, 1000));
+    }
+}
