@@ -458,9 +458,10 @@ public sealed class Member
     private void TakeSnapshot()
     {
         var repairs = AppliedIndex > default(LogIndex) && Repairs(AppliedIndex);
+        var stateBytes = _options.SnapshotIntervalGrows ? State.Quotas.TotalBytes : 0;
         var isDue =
             repairs
-            || _bytesSinceSnapshot >= Math.Max(_options.SnapshotEveryBytes, State.Quotas.TotalBytes)
+            || _bytesSinceSnapshot >= Math.Max(_options.SnapshotEveryBytes, stateBytes)
             || State.Level.Now > _snapshotLevel;
         if (_snapshotUnderWay || !isDue)
         {

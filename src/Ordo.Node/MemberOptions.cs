@@ -36,6 +36,12 @@ public sealed record MemberOptions
     /// </summary>
     public long SnapshotEveryBytes { get; init; } = 16L * 1024 * 1024;
 
+    /// <summary>
+    /// Whether the interval between snapshots grows with the state. The simulator turns this off, because its runs are
+    /// too short to produce a log as large as the state.
+    /// </summary>
+    public bool SnapshotIntervalGrows { get; init; } = true;
+
     /// <summary>The largest quotas that this member can honor. The smallest member sets the cluster's.</summary>
     public Quotas Capacity { get; init; } = Quotas.Default;
 

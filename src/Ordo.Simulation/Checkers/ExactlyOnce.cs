@@ -160,7 +160,7 @@ internal sealed class ExactlyOnce
                     CommandStatus.SessionUnknown
                     or CommandStatus.SessionWindow
                     or CommandStatus.AnswerDropped
-                    or CommandStatus.TopicsFull
+                    or CommandStatus.MessagesFull
                 )
             && !_sessions.TryAdd((request.SessionId, request.Number), execution)
         )

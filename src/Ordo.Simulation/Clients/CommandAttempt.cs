@@ -56,7 +56,7 @@ internal sealed class CommandAttempt(
         counters.CommandsAnswered += ending == Ending.Answered ? 1 : 0;
         counters.CommandsNotDone += ending == Ending.NotDone ? 1 : 0;
         counters.CommandsUnknown += ending == Ending.Unknown ? 1 : 0;
-        counters.TopicsFull += result.Status == CommandStatus.TopicsFull ? 1 : 0;
+        counters.TopicsFull += result.Status == CommandStatus.MessagesFull ? 1 : 0;
         counters.Repeated += result.Repeated ? 1 : 0;
         World.Trace.Line(
             $"#{Number} {command} {session} at M{Target.Id}: {ending} {result.Status} {result.First}..{result.Last}"

@@ -61,7 +61,7 @@ internal sealed class KeyedClient(World world, int number) : Client(world, numbe
     private void Ended(Request request, Ending ending, in CommandResult result)
     {
         request.UnderWay--;
-        var isFull = result.Status == CommandStatus.TopicsFull;
+        var isFull = result.Status == CommandStatus.MessagesFull;
         request.MayHaveEffect |= ending != Ending.NotDone && !isFull;
         if (ending == Ending.Answered && !isFull)
         {

@@ -126,7 +126,7 @@ internal sealed class SessionClient(World world, int number) : Client(world, num
         }
 
         request.IsAnswered = true;
-        if (result.Status == CommandStatus.TopicsFull)
+        if (result.Status == CommandStatus.MessagesFull)
         {
             return; // It did nothing, and is not kept.
         }

@@ -1,4 +1,5 @@
 using Ordo.Machine;
+using Ordo.State;
 
 namespace Ordo.Simulation;
 
@@ -115,7 +116,7 @@ internal sealed class Experiment
             MaxDeliveredEntries = 4096,
             HasTopics = true,
             BeginsOld = false,
-            TopicRoom = 1_000_000,
+            TopicRoom = Quotas.Default.TopicBytes,
             Theme = FaultTheme.Named("anything"),
         };
 }

@@ -155,6 +155,7 @@ internal sealed record SeedProfile
         {
             Roster = identity.Roster!,
             SnapshotEveryBytes = SnapshotEveryBytes,
+            SnapshotIntervalGrows = false,
             KeepEntries = KeepEntries,
             MaxPendingCommands = MaxPendingCommands,
             Capacity = Quotas.Default with { TopicBytes = TopicRoom },

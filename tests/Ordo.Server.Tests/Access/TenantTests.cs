@@ -1,4 +1,5 @@
 using System.Net;
+using Ordo.Client;
 using Ordo.Server.Access;
 using Ordo.Server.Tests.Hosting;
 using Ordo.State;
@@ -50,6 +51,28 @@ public sealed class TenantTests
         Assert.Equal(HttpStatusCode.Forbidden, (await api.PutAsync(path, settings, writer)).Status);
         Assert.Equal(HttpStatusCode.Created, (await api.PutAsync(path, settings, admin)).Status);
         Assert.Equal(HttpStatusCode.OK, (await api.PutAsync(path, settings, writer)).Status);
+    }
+
+    [Fact]
+    public async Task A_writer_can_run_a_replica_and_save_its_checkpoints()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var cluster = new Cluster(1);
+        await cluster.StartAsync(1);
+        var api = cluster.Api(1);
+        await GrantAsync(api, "shop", "take", await GrantAsync(api, "root", "admin"));
+        await using var client = new OrdoClient(
+            new OrdoClientOptions { Endpoints = [api.Address.Authority], Token = "token-of-shop", Timeout = Until.Limit }
+        );
+        var topic = client.Topic("total");
+
+        await using var replica = await topic.JoinAsync<Total>(new ReplicaOptions { CheckpointEvery = 1 }, cancellation);
+
+        await Until.TrueAsync("a checkpoint is saved", async () =>
+        {
+            await replica.SubmitAsync<int, int>(1, cancellationToken: cancellation);
+            return (await topic.GetAsync(cancellationToken: cancellation))!.Checkpoint > 0;
+        });
     }
 
     [Fact]
@@ -108,5 +131,12 @@ public sealed class TenantTests
         }
 
         Assert.NotNull(memory.TryReserve(user: null, 1000));
+    }
+
+    private sealed class Total : IReplicated<int, int>
+    {
+        public int Value { get; set; }
+
+        public int Apply(int command) => Value += command;
     }
 }
