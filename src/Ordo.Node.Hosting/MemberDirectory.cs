@@ -12,7 +12,9 @@ namespace Ordo.Node.Hosting;
 public sealed class MemberDirectory : IDisposable
 {
     private const string IdentityName = "member";
-    private const ulong BeforeCarrier = 1 << 16; // At revision 1 of an etcd, before anything that is ordered there (docs/FORMATS.md).
+
+    /// <summary>A marker file that exists while <see cref="BeginAnew"/> quarantines the directory's files.</summary>
+    private const string ResetMarkerName = "resetting";
 
     private readonly StorageLock _lock;
 
@@ -38,7 +40,8 @@ public sealed class MemberDirectory : IDisposable
         var held = StorageLock.Take(disk);
         try
         {
-            var identity = Load(disk);
+            FinishReset(disk);
+            var identity = LoadComplete(disk, path);
             if (identity is null)
             {
                 identity = new DirectoryIdentity(member, Guid.NewGuid(), Roster: null);
@@ -69,7 +72,7 @@ public sealed class MemberDirectory : IDisposable
         {
             var path = paths[identity.Member.Value];
             var disk = PosixDisk.CreateDirectory(path);
-            if (Load(disk) is { Started: true }) // Others are written again: an earlier attempt was cut short.
+            if (LoadComplete(disk, path) is { Started: true }) // Others are written again: an earlier attempt was cut short.
             {
                 throw new MemberInvariantException(
                     $"{path} holds a member that has started. Put its cluster's ordo.json back beside it, or give another --data."
@@ -78,28 +81,6 @@ public sealed class MemberDirectory : IDisposable
 
             Save(disk, identity);
         }
-    }
-
-    /// <summary>
-    /// Writes the directory of the member that begins a restored cluster; the others join it as replaced members do.
-    /// </summary>
-    /// <param name="first">That member.</param>
-    /// <param name="roster">What <see cref="RestoredCluster.Begin"/> gave for the state.</param>
-    /// <exception cref="MemberInvariantException">There is something in the directory.</exception>
-    public static void Restore(IDisk disk, string path, MemberId first, Roster roster, OrdoState state)
-    {
-        if (disk.List().Count > 0)
-        {
-            throw new MemberInvariantException($"{path} is in use. Restore into an empty directory.");
-        }
-
-        var own = roster.Of(first)!;
-        var identity = new LogIdentity(roster.Cluster, own.Id);
-        SnapshotStore
-            .Open(disk, identity)
-            .Save(index: 1, term: roster.IsCarried ? BeforeCarrier : 1, writer => state.Capture().Write(writer.Write));
-        MemberStorage.Open(disk, identity, new WalOptions(), (uint)Random.Shared.Next()).Dispose(); // Now it has a log.
-        Save(disk, new DirectoryIdentity(own.Id, own.Mark, roster) { Started = true }); // Last: without it there is no member here.
     }
 
     /// <summary>All that the directory of a stopped member holds, for a restore when its cluster is lost.</summary>
@@ -150,7 +131,7 @@ public sealed class MemberDirectory : IDisposable
 
         if (!Identity.Started && WriteAheadLog.Exists(Disk))
         {
-            SetAside(NewFolder()); // What a member promised under another identity is not what this one does: setting it aside was cut short.
+            SetAside(Disk, NewFolder()); // What a member promised under another identity is not what this one does: setting it aside was cut short.
         }
 
         return MemberStorage.Open(
@@ -169,9 +150,12 @@ public sealed class MemberDirectory : IDisposable
     public string BeginAnew()
     {
         var folder = NewFolder();
+        Disk.Create(ResetMarkerName).Dispose();
+        Disk.FlushDirectory();
         Disk.SetAside(IdentityName, folder); // First, and durably: a log without it is nobody's, and half a log under it could pass for a whole one.
         Disk.FlushDirectory();
-        SetAside(folder);
+        SetAside(Disk, folder);
+        Disk.Delete(ResetMarkerName);
         Keep(new DirectoryIdentity(Identity.Member, Guid.NewGuid(), Roster: null));
         return folder;
     }
@@ -184,16 +168,63 @@ public sealed class MemberDirectory : IDisposable
 
     public void Dispose() => _lock.Dispose();
 
-    private static string NewFolder() => $"set-aside-{TimeProvider.System.GetUtcNow():yyyyMMdd'T'HHmmss}";
+    internal static string NewFolder() => $"set-aside-{TimeProvider.System.GetUtcNow():yyyyMMdd'T'HHmmss}";
 
-    private void SetAside(string folder)
+    private static void SetAside(IDisk disk, string folder)
     {
-        foreach (var name in Disk.List().Where(name => name is not (StorageLock.FileName or IdentityName)))
+        foreach (
+            var name in disk.List().Where(name => name is not (StorageLock.FileName or IdentityName or ResetMarkerName))
+        )
         {
-            Disk.SetAside(name, folder);
+            disk.SetAside(name, folder);
         }
 
-        Disk.FlushDirectory();
+        disk.FlushDirectory();
+    }
+
+    /// <summary>Completes an interrupted <see cref="BeginAnew"/>, or forgets one that had not moved anything.</summary>
+    private static void FinishReset(IDisk disk)
+    {
+        var names = disk.List();
+        if (!names.Contains(ResetMarkerName))
+        {
+            return;
+        }
+
+        if (!names.Contains(IdentityName))
+        {
+            SetAside(disk, NewFolder());
+        }
+
+        disk.Delete(ResetMarkerName);
+        disk.FlushDirectory();
+    }
+
+    /// <summary>Returns the identity, or null for a new directory.</summary>
+    /// <exception cref="MemberInvariantException">
+    /// The directory is incomplete. Treating it as new would let a bootstrap issue its numbers again.
+    /// </exception>
+    private static DirectoryIdentity? LoadComplete(IDisk disk, string path)
+    {
+        var names = disk.List();
+        if (names.Contains(PendingRestore.MarkerName))
+        {
+            throw new MemberInvariantException(PendingRestore.DescribeUnfinished(path));
+        }
+
+        var identity = Load(disk);
+        if (
+            identity is null
+            && (WriteAheadLog.Exists(disk) || names.Any(name => name.EndsWith(".snap", StringComparison.Ordinal)))
+        )
+        {
+            throw new MemberInvariantException(
+                $"{path} contains a log or a snapshot, but the file '{IdentityName}' is missing. Put the file back. "
+                    + "If it is lost, move the directory away, and then replace this member or restore a backup."
+            );
+        }
+
+        return identity;
     }
 
     private static DirectoryIdentity? Load(IDisk disk)
@@ -209,7 +240,7 @@ public sealed class MemberDirectory : IDisposable
             );
     }
 
-    private static void Save(IDisk disk, DirectoryIdentity identity)
+    internal static void Save(IDisk disk, DirectoryIdentity identity)
     {
         var writer = new ByteWriter();
         RosterCodec.Write(writer, identity);

@@ -1,12 +1,15 @@
 using Ordo.Machine;
 using Ordo.Node.Wire;
 using Ordo.State;
+using Ordo.Storage;
 
 namespace Ordo.Node;
 
 /// <summary>Makes the state of one cluster the beginning of another.</summary>
 public static class RestoredCluster
 {
+    private const ulong BeforeCarrier = 1 << 16; // At revision 1 of an etcd, before anything that is ordered there (docs/FORMATS.md).
+
     /// <summary>Gives the new cluster's roster, in which all but the first member are awaited.</summary>
     /// <param name="state">That of the backup; it becomes what the new cluster begins with.</param>
     /// <param name="first">The member that begins.</param>
@@ -16,6 +19,7 @@ public static class RestoredCluster
     /// <param name="carried">
     /// The name of a cluster for which something else orders than its members; null for others.
     /// </param>
+    /// <param name="newGuid">Creates the IDs of the cluster and the directory. Null for random IDs.</param>
     /// <exception cref="MemberInvariantException">A sequence cannot go on there.</exception>
     public static Roster Begin(
         OrdoState state,
@@ -24,11 +28,13 @@ public static class RestoredCluster
         bool isSecure,
         IReadOnlyList<ReleaseCommand> releases,
         DateTimeOffset now,
-        string? carried = null
+        string? carried = null,
+        Func<Guid>? newGuid = null
     )
     {
+        newGuid ??= Guid.NewGuid;
         var roster = carried is null
-            ? Awaiting(first, others) with
+            ? Awaiting(first, others, newGuid) with
             {
                 IsSecure = isSecure,
             }
@@ -36,7 +42,7 @@ public static class RestoredCluster
                 .Under(
                     carried,
                     [first, .. others.Select(other => new MemberId(other)), Formation.Carrier],
-                    new DirectoryIdentity(first, Guid.NewGuid(), Roster: null)
+                    new DirectoryIdentity(first, newGuid(), Roster: null)
                 )
                 .Roster!;
         var members = new ByteWriter();
@@ -51,19 +57,96 @@ public static class RestoredCluster
             var status = state.Release(release);
             if (status != CommandStatus.Ok)
             {
-                throw new MemberInvariantException(
-                    status is CommandStatus.NoNumber or CommandStatus.NoRegister
-                        ? $"'{release.Name}' has no such number: one with a format wants the last number as it is printed, any other one its last id."
-                        : $"{(release.Name.Length == 0 ? "Some sequence" : $"'{release.Name}'")} would be above {long.MaxValue} then, or there is no room for it."
-                );
+                throw new MemberInvariantException(DescribeRejection(release, status));
             }
         }
 
         return roster;
     }
 
-    private static Roster Awaiting(MemberId first, IEnumerable<int> others) =>
-        others.Aggregate(new Roster(Guid.NewGuid(), [new Seat(first, Guid.NewGuid())], Version: 1), (all, other) =>
+    /// <summary>Adds, changes or removes users in the state of a backup. Call it before <see cref="Begin"/>.</summary>
+    /// <param name="state">The state of the backup.</param>
+    /// <param name="changes">The changes, which are applied in order and under the usual rules.</param>
+    /// <exception cref="MemberInvariantException">A change was rejected.</exception>
+    public static void ChangeUsers(OrdoState state, IEnumerable<SetAccessCommand> changes)
+    {
+        foreach (var change in changes)
+        {
+            if (state.Level.Now < change.Level)
+            {
+                Apply(state, new RaiseLevelCommand(change.Level));
+            }
+
+            var error = Apply(state, change) switch
+            {
+                CommandStatus.Ok => null,
+                CommandStatus.NotFound => $"The backup has no user '{change.Name}'. Check the name.",
+                CommandStatus.NoAdmin =>
+                    $"No admin would be left without the user '{change.Name}'. Use --drop-all-users, which creates a new admin.",
+                var status => $"The user '{change.Name}' cannot be changed ({status}).",
+            };
+            if (error is not null)
+            {
+                throw new MemberInvariantException(error);
+            }
+        }
+    }
+
+    /// <summary>Writes the snapshot and the empty log of the first member to an empty directory.</summary>
+    /// <param name="disk">The directory.</param>
+    /// <param name="first">The first member.</param>
+    /// <param name="roster">The result of <see cref="Begin"/>.</param>
+    /// <param name="state">The state that was passed to <see cref="Begin"/>.</param>
+    /// <param name="options">The options of the log.</param>
+    /// <param name="random">Random bits for the member's first incarnation.</param>
+    /// <returns>The identity of the directory, which the caller must save.</returns>
+    public static DirectoryIdentity WriteStorage(
+        IDisk disk,
+        MemberId first,
+        Roster roster,
+        OrdoState state,
+        WalOptions options,
+        uint random
+    )
+    {
+        var own = roster.Of(first)!;
+        var identity = new LogIdentity(roster.Cluster, own.Id);
+        SnapshotStore
+            .Open(disk, identity)
+            .Save(index: 1, term: roster.IsCarried ? BeforeCarrier : 1, writer => state.Capture().Write(writer.Write));
+        MemberStorage.Open(disk, identity, options, random).Dispose(); // Creates the log.
+        return new DirectoryIdentity(own.Id, own.Mark, roster) { Started = true };
+    }
+
+    /// <summary>Applies a command outside any log. <see cref="Begin"/> later forgets the origin that it uses.</summary>
+    private static CommandStatus Apply(OrdoState state, Command command)
+    {
+        var member = new MemberId(1);
+        var origin = new Origin(member, state.LastApplied(member).Boot + 1, Number: 1);
+        var writer = new ByteWriter();
+        CommandCodec.Encode(writer, origin, state.TimeMs, session: null, command);
+        return state.Apply(writer.Written).Result.Status;
+    }
+
+    private static string DescribeRejection(ReleaseCommand release, CommandStatus status) =>
+        status switch
+        {
+            CommandStatus.NotFound =>
+                $"The backup has no sequence '{release.Name}'. Restore without it, create it with its format, and then run 'ordo seq release'.",
+            CommandStatus.NoRegister => $"'{release.Name}' has no format in the backup. State its last ID instead.",
+            CommandStatus.NoNumber =>
+                $"A number does not match the format that '{release.Name}' has in the backup. State the last number as it is printed. "
+                    + "If the format changed after the backup, restore without this number, set the format again, and then run 'ordo seq release'.",
+            CommandStatus.RegistersFull =>
+                $"The register of '{release.Name}' has no capacity for the missing numbers. Check the number. If it is correct, restore without it, archive the register, and then run 'ordo seq release'.",
+            CommandStatus.SequencesFull =>
+                $"There is no capacity for the sequence '{release.Name}'. Restore without it, and remove another sequence first.",
+            _ =>
+                $"{(release.Name.Length == 0 ? "A sequence" : $"'{release.Name}'")} would exceed {long.MaxValue}. Use a smaller number.",
+        };
+
+    private static Roster Awaiting(MemberId first, IEnumerable<int> others, Func<Guid> newGuid) =>
+        others.Aggregate(new Roster(newGuid(), [new Seat(first, newGuid())], Version: 1), (all, other) =>
             all.With(new Seat(new MemberId(other), Guid.Empty, Votes: false))
         );
 }

@@ -134,7 +134,7 @@ public sealed class OrdoState
         _origins.Clear();
         Sessions.Clear();
         Topics.Renew(position - (ulong)Topics.Count);
-        Sequences.HoldAll(TimeMs);
+        Sequences.FenceAll(TimeMs);
         Level.Raise(FeatureLevel.Restores);
         PutMembers(members);
         _content.Replace(ref _clock, _clock with { Position = position });
@@ -146,7 +146,7 @@ public sealed class OrdoState
     public CommandStatus Release(ReleaseCommand release) =>
         release.Numbers.Count > 0
             ? Registers.Release(release, new Moment(Position, TimeMs))
-            : Sequences.Release(release, new Moment(Position, TimeMs)).Status;
+            : Sequences.Release(release, new Moment(Position, TimeMs));
 
     /// <summary>
     /// Finds, by session or key, what a request got whose effect came in a snapshot. False: unknown here (PROMISES 12).

@@ -1,5 +1,11 @@
 using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 using Ordo.EndToEnd.Tests.Clusters;
+using Ordo.Node;
+using Ordo.Node.Hosting;
+using Ordo.State;
+using Ordo.Storage;
 
 namespace Ordo.EndToEnd.Tests;
 
@@ -53,6 +59,9 @@ public sealed class BackupTests
             StringComparison.Ordinal
         );
         Assert.Equal(["102"], (await OrdoAsync("next", "tickets")).Succeeded());
+        (await OrdoAsync("next", "newer")).SaysOnly(1, "--allow-new-names");
+        (await OrdoAsync("seq", "release", "--allow-new-names")).Succeeded();
+        Assert.Equal(["1"], (await OrdoAsync("next", "newer")).Succeeded());
         Assert.Equal(["1\thello"], (await OrdoAsync("topic", "read", "news")).Succeeded());
 
         Task<Finished> OrdoAsync(params string[] arguments) =>
@@ -182,6 +191,84 @@ public sealed class BackupTests
 
         Task<Finished> RestoreAsync(string from, string to, params string[] more) =>
             RunningProgram.RunOrdoAsync(cluster.Folder, ["restore", from, "--data", to, .. more]);
+    }
+
+    [Fact]
+    public async Task A_restore_lists_the_users_and_drops_them_on_request()
+    {
+        await using var cluster = await UpCluster.StartAsync(members: 1);
+        await cluster.PrintedAsync("next", "invoices");
+        await cluster.PrintedAsync("backup", "open.backup");
+        Assert.Contains(await RestoreAsync("open.backup", "open"), line =>
+            line.Contains("open to everyone", StringComparison.Ordinal)
+        );
+
+        var (_, state) = Read("open.backup");
+        AccessRule[] admin = [new(Right.Admin, "")];
+        RestoredCluster.ChangeUsers(state, [new("boss", default, admin), new("fired", default, admin)]);
+        await using (var file = File.Create(Path.Combine(cluster.Folder, "users.backup")))
+        {
+            BackupFile.Write(Guid.NewGuid(), state.Capture(), file.Write);
+        }
+
+        var report = await RestoreAsync("users.backup", "all");
+        Assert.Contains("  fired: admin ''", report);
+        Assert.Contains("  invoices", report);
+        Assert.Contains(report, line => line.Contains("voided", StringComparison.Ordinal));
+
+        await RestoreAsync("users.backup", "one", "--drop-user", "fired");
+        Assert.Equal("boss", Assert.Single(UsersIn("one")).Name);
+
+        report = await RestoreAsync("users.backup", "none", "--drop-all-users");
+        var token = report.SkipWhile(line => !line.Contains("shown only once", StringComparison.Ordinal)).ElementAt(1);
+        var newAdmin = Assert.Single(UsersIn("none"));
+        Assert.True(newAdmin.IsAdmin);
+        Assert.Equal(SHA256.HashData(Encoding.UTF8.GetBytes(token.Trim())), newAdmin.Digest.ToArray());
+
+        (await RunAsync("users.backup", "failed", "--drop-user", "fired", "--drop-user", "boss")).SaysOnly(
+            1,
+            "No admin"
+        );
+        (await RunAsync("users.backup", "failed", "--drop-user", "typo")).SaysOnly(1, "no user 'typo'");
+
+        (Guid, OrdoState) Read(string name)
+        {
+            using var file = File.OpenRead(Path.Combine(cluster.Folder, name));
+            return BackupFile.Read(file);
+        }
+
+        IReadOnlyList<AccessUser> UsersIn(string data) =>
+            MemberDirectory.Recover(Path.Combine(cluster.Folder, data, "member-1")).State.Access.Users;
+
+        Task<Finished> RunAsync(string from, string to, params string[] more) =>
+            RunningProgram.RunOrdoAsync(cluster.Folder, ["restore", from, "--data", to, .. more]);
+
+        async Task<IReadOnlyList<string>> RestoreAsync(string from, string to, params string[] more) =>
+            (await RunAsync(from, to, more)).Succeeded();
+    }
+
+    [Fact]
+    public async Task No_cluster_starts_in_an_interrupted_restore_until_it_is_repeated()
+    {
+        await using var cluster = await UpCluster.StartAsync(members: 1);
+        await cluster.PrintedAsync("next", "invoices");
+        await cluster.PrintedAsync("backup", "ordo.backup");
+
+        // This is what a restore leaves behind when it is killed while it reads the backup.
+        var first = Path.Combine(cluster.Folder, "restored", "member-1");
+        PendingRestore.Begin(PosixDisk.CreateDirectory(first), first).Dispose();
+        string[] up = ["up", "--data", "restored", "--base-port", $"{MemberPorts.Base(3)}"];
+        (await RunningProgram.RunOrdoAsync(cluster.Folder, up)).SaysOnly(1, "did not finish");
+
+        // A repetition that fails must not remove the marker.
+        (await RunningProgram.RunOrdoAsync(cluster.Folder, "restore", "missing", "--data", "restored")).SaysOnly(
+            1,
+            "missing"
+        );
+        Assert.True(PendingRestore.ExistsIn(first));
+
+        await RestoreAsync(cluster.Folder, "restore", "ordo.backup");
+        Assert.True(MemberDirectory.Recover(first).State.Sequences.TryGet("invoices", out _));
     }
 
     [Fact]

@@ -173,7 +173,8 @@ internal static class Schemas
     public static OpenApiSchema ReleaseBody =>
         Body(
             ("above", new OpenApiSchema { Type = JsonSchemaType.Integer | JsonSchemaType.Array }),
-            ("advance", Number(0, long.MaxValue, fallback: 0))
+            ("advance", Number(0, long.MaxValue, fallback: 0)),
+            ("allowNew", new OpenApiSchema { Type = JsonSchemaType.Boolean })
         );
 
     public static OpenApiSchema NextBody =>

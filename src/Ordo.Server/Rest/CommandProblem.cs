@@ -23,6 +23,11 @@ internal static class CommandProblem
                 "access-full",
                 "There is no room for another user. Remove one first."
             ),
+            CommandStatus.NotFound when command is ReleaseCommand release => new(
+                StatusCodes.Status404NotFound,
+                "unknown-sequence",
+                $"There is no sequence '{release.Name}'. Create it with the settings that it had, and then state its last number. It stays fenced until then."
+            ),
             CommandStatus.NotFound => UnknownSequence(NameIn(command)),
             CommandStatus.Removed => Conflict(
                 "removed",
@@ -32,15 +37,7 @@ internal static class CommandProblem
                 "exhausted",
                 $"Some sequence would be above {long.MaxValue} then. Nothing was released."
             ),
-            CommandStatus.Restored => Conflict(
-                "restored",
-                $"The cluster was restored from a backup of {DateTimeOffset.FromUnixTimeMilliseconds(result.KeyExpiresMs):yyyy-MM-dd HH:mm:ss} UTC and has forgotten which ids of '{NameIn(command)}' were given since, and which keys were used: "
-                    + (
-                        command is IssueCommand
-                            ? $"find the last number of each period in use, and run 'ordo seq release --above {NameIn(command)}=NUMBER' with it as it is printed."
-                            : $"find the last id in use, and run 'ordo seq release --above {NameIn(command)}=ID'."
-                    )
-            ),
+            CommandStatus.Restored => Conflict("restored", DescribeFence(result, command)),
             CommandStatus.Differs when command is TopicCommand topic => Conflict(
                 "differs",
                 $"The topic '{topic.Topic}' exists with other limits. Change them, or leave them out."
@@ -179,7 +176,7 @@ internal static class CommandProblem
             CommandStatus.NoNumber when command is ReleaseCommand => new(
                 StatusCodes.Status400BadRequest,
                 "no-number",
-                $"'{name}' has a format: say the last number in use as it is printed, such as INV-2026-00017; one of each period that is in use."
+                $"'{name}' has a format: say the last number in use as it is printed, such as INV-2026-00017; one of each period that is in use. If the format changed after the backup, set it again first."
             ),
             CommandStatus.NoNumber => new(
                 StatusCodes.Status404NotFound,
@@ -222,6 +219,23 @@ internal static class CommandProblem
             ),
             _ => throw new InvalidOperationException($"No problem belongs to {result.Status}."),
         };
+
+    private static string DescribeFence(in CommandResult result, Command command)
+    {
+        var name = NameIn(command);
+        var cause =
+            $"The cluster was restored from a backup of {DateTimeOffset.FromUnixTimeMilliseconds(result.KeyExpiresMs):yyyy-MM-dd HH:mm:ss} UTC. "
+            + $"It does not know which numbers of '{name}' were issued after that, or which keys were used.";
+        if (result.Form is { } form)
+        {
+            return $"{cause} Find the last number in use in the period of {form.DateText}, and run 'ordo seq release --above {name}=NUMBER' with it as it is printed. "
+                + $"If that period issued nothing after the backup, use {form.TextOf(Math.Max(result.Last, 0))}. For future periods, see --allow-new-periods.";
+        }
+
+        return command is IssueCommand
+            ? $"{cause} Create the sequence with its format, and run 'ordo seq release --above {name}=NUMBER' with the last number of each period in use."
+            : $"{cause} Find the last ID in use, and run 'ordo seq release --above {name}=ID'. For a name that was never used, see --allow-new-names.";
+    }
 
     private static string Given(in CommandResult result) =>
         result.Form is not { } form ? "a number that is"

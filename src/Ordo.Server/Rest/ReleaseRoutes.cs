@@ -14,9 +14,9 @@ namespace Ordo.Server.Rest;
 internal sealed class ReleaseRoutes(MemberFace face)
 {
     private const string Allowed =
-        "The body must be a JSON object with above, an id or an array of numbers as they are printed, or with advance, a number of ids to leave out; or {} to go on as the backup says.";
+        "The body must be a JSON object with above, an id or an array of numbers as they are printed, or with advance, a number of ids to leave out; or with allowNew, true to allow the names or periods that the backup does not know; or {} to go on as the backup says.";
 
-    private static readonly string[] Names = ["above", "advance"];
+    private static readonly string[] Names = ["above", "advance", "allowNew"];
 
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -30,7 +30,7 @@ internal sealed class ReleaseRoutes(MemberFace face)
                 Describe.InPath("name", Schemas.Name, "The sequence."),
                 Describe.Body(Schemas.ReleaseBody),
                 Describe.Answers(204, "It goes on."),
-                Describe.Refuses(400, 409, 413, 415, 503, 504)
+                Describe.Refuses(400, 404, 409, 413, 415, 503, 504)
             );
         routes
             .MapPost("/v1/cluster/release", ReleaseAllAsync)
@@ -82,6 +82,13 @@ internal sealed class ReleaseRoutes(MemberFace face)
         {
             command = command with { Numbers = ReadTexts(reader) };
             return command.Numbers.Count > 0;
+        }
+
+        if (name == 2)
+        {
+            // False is rejected: it would turn the request into {}, which releases everything.
+            command = command with { AllowNew = true };
+            return reader.TokenType == JsonTokenType.True;
         }
 
         var isWhole = JsonObject.TryWhole(reader, out var number);

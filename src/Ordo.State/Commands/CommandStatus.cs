@@ -78,10 +78,11 @@ public enum CommandStatus
     /// <summary>There is no room for another user; nothing changed.</summary>
     AccessFull = 21,
 
-    /// <summary>
-    /// The cluster was restored, and nobody has said yet from where on the sequence goes on; nothing changed.
-    /// </summary>
-    /// <remarks>The result has the id with which it would by the backup, and the time of the backup.</remarks>
+    /// <summary>The cluster was restored, and the sequence or the period is still fenced; nothing changed.</summary>
+    /// <remarks>
+    /// The result has the time of the backup instead of an expiry. It also has the next ID according to the backup, or,
+    /// for a period, the last number and how it is printed.
+    /// </remarks>
     Restored = 22,
 
     /// <summary>The sequence has no format, so that it gives ids and no numbers with a text; nothing changed.</summary>

@@ -28,7 +28,7 @@ public sealed class StateImage
             RecordKind.Removed => 3,
             RecordKind.End => FirstFormatVersion,
             < RecordKind.Members => 4,
-            < RecordKind.Restored => 5,
+            < RecordKind.Fence => 5,
             < RecordKind.Register => 6,
             _ => FormatVersion,
         };

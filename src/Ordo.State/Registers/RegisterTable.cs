@@ -68,18 +68,26 @@ public sealed partial class RegisterTable : IStateFeature
             return GivenBefore(known, earlier, request.Count);
         }
 
-        if (!_sequences.MayGive(request.Name, sequence, createIfMissing: false, out var refusal))
+        if (sequence?.Register is not { } register)
         {
-            return refusal;
-        }
-
-        if (sequence!.Register is not { } register)
-        {
-            return CommandResult.Of(CommandStatus.NoRegister);
+            return _sequences.MayGive(request.Name, sequence, createIfMissing: false, out var refusal)
+                ? CommandResult.Of(CommandStatus.NoRegister)
+                : refusal;
         }
 
         var begin = register.Row.Rule.BeginOf(request.Date);
         var period = register.Find(begin);
+        var isClosed = period?.Row.ClosedMs > 0; // Reported first, because releasing a closed period would not help.
+        if (!isClosed && _sequences.Fences.Find(register.Row.Name, begin) is { IsActive: true } fence)
+        {
+            return CommandResult.Of(CommandStatus.Restored) with
+            {
+                Last = register.LastOf(period),
+                KeyExpiresMs = fence.BackupMs,
+                Form = register.FormOf(request.Date),
+            };
+        }
+
         if (WhyNot(register.LastOf(period), period, request) is var status and not CommandStatus.Ok)
         {
             return CommandResult.Of(status) with { KeyExpiresMs = period?.Row.ClosedMs ?? 0 };
@@ -281,7 +289,7 @@ public sealed partial class RegisterTable : IStateFeature
 
     /// <summary>Has periods go on above these numbers. Those that a restored cluster has forgotten get a line without
     /// date and key.</summary>
-    /// <remarks>Of its other periods nobody has said what they gave since the backup: they are closed.</remarks>
+    /// <remarks>Only the periods of these numbers are released. A closed period stays closed.</remarks>
     internal CommandStatus GoAbove(Register register, IReadOnlyList<string> numbers, Moment now)
     {
         var above = new Dictionary<DateOnly, (DateOnly Date, long Id)>();
@@ -317,22 +325,9 @@ public sealed partial class RegisterTable : IStateFeature
             register.Give(period, (int)missing[begin], date, now.Position, timeMs: 0, key: default);
             register.SkipTo(period, id);
             Count += (int)missing[begin];
+            _sequences.Fences.ReleasePeriod(register.Row.Name, begin);
         }
 
-        foreach (
-            var period in register
-                .Periods.Where(period =>
-                    above.ContainsKey(period.Row.Begin)
-                        ? period.Row.ClosedMs > 0
-                        : period.Row.ClosedMs == 0 && _sequences.IsHeld(register.Row.Name)
-                )
-                .ToList()
-        )
-        {
-            register.SetClosed(period, period.Row.ClosedMs > 0 ? 0 : Math.Max(now.TimeMs, 1));
-        }
-
-        _sequences.LetGo(register.Row.Name);
         return CommandStatus.Ok;
     }
 

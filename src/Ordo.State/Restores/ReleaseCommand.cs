@@ -4,25 +4,40 @@ using Ordo.Machine;
 
 namespace Ordo.State;
 
-/// <summary>Lets a sequence of a restored cluster give ids again. One that does already is left as it is.</summary>
-/// <param name="Name">Empty for all that still wait.</param>
+/// <summary>Lifts fences in a restored cluster. Repeating a release has no further effect.</summary>
+/// <remarks>
+/// A release without <see cref="Above"/>, <see cref="Advance"/>, <see cref="Numbers"/> or <see cref="AllowNew"/> states
+/// that nothing was issued after the backup.
+/// </remarks>
+/// <param name="Name">The sequence, or an empty string for everything that the latest restore fenced.</param>
 /// <param name="Above">
-/// It goes on above this id; 0 to leave that open. A sequence that the backup does not know begins there.
+/// The last ID in use, or 0. The sequence continues above it, and is created if the backup does not know it.
 /// </param>
-/// <param name="Advance">So many ids are left out; 0 for none. Sequences with a register, or that the backup does not
-/// know, wait on then.</param>
+/// <param name="Advance">
+/// The number of IDs to skip, or 0. It does not release registers, or sequences that the backup does not know.
+/// </param>
 public sealed record ReleaseCommand(string Name, long Above = 0, long Advance = 0) : Command
 {
     private const int MaxNumbers = 1000;
 
-    /// <summary>Of a sequence with a register: the last numbers in use as they are printed, one of each period; it goes
-    /// on above them.</summary>
+    /// <summary>The last number in use, as it is printed, of each period of a register that is to be released.</summary>
     public IReadOnlyList<string> Numbers { get; init; } = [];
+
+    /// <summary>
+    /// Releases only what the backup does not know: new sequence names if <see cref="Name"/> is empty, and otherwise
+    /// new periods of that register. Everything that the backup knows stays fenced.
+    /// </summary>
+    public bool AllowNew { get; init; }
 
     internal override CommandKind Kind => Numbers.Count == 0 ? CommandKind.Release : CommandKind.ReleaseNumbers;
 
     public override string? Check() =>
         (Name.Length == 0 ? null : SequenceName.Check(Name))
+        ?? (
+            AllowNew && (Above != 0 || Advance != 0 || Numbers.Count > 0)
+                ? "allowNew cannot be combined with above or advance. Send separate requests."
+                : null
+        )
         ?? (Above < 0 || Advance < 0 ? "An id, and a number of ids to leave out, is 0 or more." : null)
         ?? (
             Above > 0 && (Advance > 0 || Name.Length == 0)
@@ -49,6 +64,7 @@ public sealed record ReleaseCommand(string Name, long Above = 0, long Advance = 
         {
             writer.Var((ulong)Above);
             writer.Var((ulong)Advance);
+            writer.Bool(AllowNew);
             return;
         }
 

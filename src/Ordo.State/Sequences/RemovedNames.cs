@@ -13,6 +13,9 @@ internal sealed class RemovedNames
 
     public int Count => _byName.Count;
 
+    /// <summary>All names, in no particular order.</summary>
+    public IEnumerable<string> Names => _byName.Keys;
+
     public bool TryFind(string name, out RemovedRow row)
     {
         var found = _byName.TryGetValue(name, out var node);

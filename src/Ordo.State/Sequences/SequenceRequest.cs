@@ -32,6 +32,8 @@ internal ref struct SequenceRequest
 
     public long Advance { get; private set; }
 
+    public bool AllowNew { get; private set; }
+
     /// <summary>
     /// Reads the fields of a command of this kind; the reader fails when they break a rule, and for any other kind.
     /// </summary>
@@ -71,7 +73,10 @@ internal ref struct SequenceRequest
                 KeyRetentionMs == 0 ? null : KeyRetentionMs
             ),
             CommandKind.RemoveSequence => new RemoveSequenceCommand(Encoding.ASCII.GetString(Name)),
-            CommandKind.Release => new ReleaseCommand(Encoding.ASCII.GetString(Name), Above, Advance),
+            CommandKind.Release => new ReleaseCommand(Encoding.ASCII.GetString(Name), Above, Advance)
+            {
+                AllowNew = AllowNew,
+            },
             _ => new SetKeyRetentionCommand(Encoding.ASCII.GetString(Name), KeyRetentionMs),
         };
 
@@ -134,10 +139,12 @@ internal ref struct SequenceRequest
             Name = reader.Blob(),
             Above = (long)reader.Var(),
             Advance = (long)reader.Var(),
+            AllowNew = reader.Bool(),
         };
         if (
             request.Above < 0
             || request.Advance < 0
+            || (request.AllowNew && (request.Above > 0 || request.Advance > 0))
             || (request.Above > 0 && (request.Advance > 0 || request.Name.IsEmpty))
             || !(request.Name.IsEmpty || SequenceName.IsValid(request.Name))
         )

@@ -1,7 +1,6 @@
 using System;
 using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using System.Linq;
 using System.Text;
 using Ordo.Machine;
@@ -9,7 +8,7 @@ using Ordo.Machine;
 namespace Ordo.State;
 
 /// <summary>All sequences, and what each command does to them.</summary>
-public sealed class SequenceTable : IStateFeature
+public sealed partial class SequenceTable : IStateFeature
 {
     private readonly Names<Sequence> _byName = new();
     private readonly ByteWriter _scratch = new();
@@ -17,20 +16,14 @@ public sealed class SequenceTable : IStateFeature
     private readonly StateLimits _limits;
     private readonly KeyStore _keys;
     private readonly RemovedNames _removed = new();
-    private readonly HeldSequences _held;
     private Sequence? _lastLoaded;
 
     internal SequenceTable(ContentHash content, StateLimits limits, KeyStore keys) =>
-        (_content, _limits, _keys, _held) = (content, limits, keys, new HeldSequences(content));
+        (_content, _limits, _keys, Fences) = (content, limits, keys, new FenceTable(content));
 
     public int Count => _byName.Count;
 
     internal RegisterTable Registers { get; set; } = null!; // Which knows this table, too.
-
-    /// <summary>
-    /// When the backup was made that the cluster was restored from; null once no sequence is held back for it any more.
-    /// </summary>
-    public long? BackupMs => _held.BackupMs;
 
     void IStateFeature.Sweep(long timeMs) { }
 
@@ -43,7 +36,7 @@ public sealed class SequenceTable : IStateFeature
             CommandKind.Next => Next(request, command.Head.IsFirstForm, now.TimeMs),
             CommandKind.CreateSequence => Create(request, command.Head.IsFirstForm),
             CommandKind.RemoveSequence => Remove(request, command.Head.IsFirstForm, now.Position),
-            CommandKind.Release => Release((ReleaseCommand)request.ToCommand(command.Kind), now),
+            CommandKind.Release => CommandResult.Of(Release((ReleaseCommand)request.ToCommand(command.Kind), now)),
             _ => SetKeyRetention(request),
         };
     }
@@ -102,12 +95,15 @@ public sealed class SequenceTable : IStateFeature
     internal bool MayGive(ReadOnlySpan<byte> name, Sequence? sequence, bool createIfMissing, out CommandResult refusal)
     {
         refusal = default;
-        if (_held.BackupMs is { } backupMs && _held.Holds(Encoding.ASCII.GetString(name)))
+        if (
+            !Fences.IsEmpty
+            && Fences.Find(sequence?.Row.Name ?? Encoding.ASCII.GetString(name)) is { IsActive: true } fence
+        )
         {
             refusal = CommandResult.Of(CommandStatus.Restored) with
             {
                 First = sequence?.Row.NextId ?? 0,
-                KeyExpiresMs = backupMs,
+                KeyExpiresMs = fence.BackupMs,
             };
         }
         else if (sequence is null && !createIfMissing)
@@ -210,6 +206,7 @@ public sealed class SequenceTable : IStateFeature
 
         var nextId = sequence.View.NextId;
         sequence.Register?.Drop();
+        Fences.OnSequenceRemoved(sequence.Row.Name);
         _content.Remove(sequence.Row);
         _byName.Remove(sequence.Row.Name);
         if (!isFirstForm)
@@ -219,94 +216,6 @@ public sealed class SequenceTable : IStateFeature
 
         return CommandResult.Of(CommandStatus.Ok);
     }
-
-    /// <summary>Lets one sequence of a restored cluster go on, or all. A refused one changes nothing.</summary>
-    /// <remarks>One that goes on already can still be set above an id: the one before may have been mistyped.</remarks>
-    internal CommandResult Release(ReleaseCommand request, Moment now)
-    {
-        var advance = request.Advance;
-        if (request.Name.Length > 0)
-        {
-            return _held.Holds(request.Name) || request.Above > 0
-                ? CommandResult.Of(Release(request.Name, request.Above, advance, now))
-                : CommandResult.Of(CommandStatus.Ok) with
-                {
-                    Existed = true,
-                };
-        }
-
-        var waiting = _byName
-            .All.Where(sequence => sequence.Register is null && _held.Holds(sequence.Row.Name))
-            .ToList();
-        if (!waiting.TrueForAll(sequence => sequence.Row.TryLeaveOut(advance, out _)))
-        {
-            return CommandResult.Of(CommandStatus.Exhausted);
-        }
-
-        if (advance == 0)
-        {
-            _held.ReleaseAll();
-            return CommandResult.Of(CommandStatus.Ok);
-        }
-
-        foreach (var sequence in waiting)
-        {
-            sequence.Row.TryLeaveOut(advance, out var next);
-            _content.Replace(ref sequence.Row, next);
-            _held.Release(next.Name);
-        }
-
-        return CommandResult.Of(CommandStatus.Ok);
-    }
-
-    private CommandStatus Release(string name, long above, long advance, Moment now)
-    {
-        if (!_byName.TryGet(name, out var sequence))
-        {
-            if (above == long.MaxValue || (above > 0 && IsFull))
-            {
-                return above == long.MaxValue ? CommandStatus.Exhausted : CommandStatus.SequencesFull;
-            }
-
-            if (above > 0)
-            {
-                if (_removed.TryForget(name, out var removed))
-                {
-                    _content.Remove(removed);
-                }
-
-                Add(SequenceView.Fresh(name, Math.Max(above + 1, removed.NextId), 1, RequestKey.DefaultRetentionMs)); // It is new since the backup.
-            }
-        }
-        else if (sequence.Register is { } register && (above > 0 || advance > 0))
-        {
-            return above > 0
-                ? Registers.GoAbove(register, [above.ToString(CultureInfo.InvariantCulture)], now)
-                : CommandStatus.NoNumber; // Formats may be digits alone.
-        }
-        else if (
-            !(above > 0 ? sequence.Row.TryGoAbove(above, out var next) : sequence.Row.TryLeaveOut(advance, out next))
-        )
-        {
-            return CommandStatus.Exhausted;
-        }
-        else
-        {
-            _content.Replace(ref sequence.Row, next);
-        }
-
-        _held.Release(name);
-        return CommandStatus.Ok;
-    }
-
-    /// <summary>Whether a sequence waits after a restore.</summary>
-    internal bool IsHeld(string name) => _held.Holds(name);
-
-    /// <summary>Lets one sequence go on as it stands.</summary>
-    internal void LetGo(string name) => _held.Release(name);
-
-    /// <summary>Begins a restored cluster: no sequence gives an id before it is released.</summary>
-    internal void HoldAll(long backupMs) => _held.HoldAll(backupMs);
 
     public bool TryGet(string name, out SequenceView info)
     {
@@ -377,9 +286,9 @@ public sealed class SequenceTable : IStateFeature
             parts.Add(_removed.Capture());
         }
 
-        if (_held.Capture() is { } held)
+        if (Fences.Capture() is { } fences)
         {
-            parts.Add(held);
+            parts.Add(fences);
         }
     }
 
@@ -396,8 +305,8 @@ public sealed class SequenceTable : IStateFeature
                 return RemovedRow.Read(ref fields) is var removed
                     && !fields.Failed
                     && TryLoadRemoved(removed, now.Position);
-            case RecordKind.Restored or RecordKind.Released:
-                return _held.TryLoad(kind, ref fields);
+            case RecordKind.Fence:
+                return Fences.TryLoad(ref fields);
             default:
                 return null;
         }

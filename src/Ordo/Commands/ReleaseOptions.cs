@@ -5,9 +5,7 @@ using Ordo.State;
 
 namespace Ordo.Commands;
 
-/// <summary>
-/// <c>--above</c>, <c>--advance</c> and <c>--as-is</c>: from where on the sequences of a restored cluster go on.
-/// </summary>
+/// <summary>The options that lift the fences of a restored cluster.</summary>
 internal sealed class ReleaseOptions
 {
     private static readonly char[] Separators = ['=', ' ', '\t', ',', ';'];
@@ -31,11 +29,27 @@ internal sealed class ReleaseOptions
         Description = "Nothing was given since the backup: all others go on as it says.",
     };
 
+    private readonly Option<bool> _allowNewNames = new("--allow-new-names")
+    {
+        Description =
+            "Allow sequence names that the backup does not know. First use --above for every sequence that was created after the backup. Everything else stays fenced.",
+    };
+
+    private readonly Option<string[]> _allowNewPeriods = new("--allow-new-periods")
+    {
+        Description =
+            "Allow the periods of this sequence that the backup does not know. First use --above for every period that began after the backup. Can be repeated.",
+        HelpName = "NAME",
+        AllowMultipleArgumentsPerToken = false,
+    };
+
     public void AddTo(Verb verb)
     {
         verb.Add(_above);
         verb.Add(_advance);
         verb.Add(_asIs);
+        verb.Add(_allowNewNames);
+        verb.Add(_allowNewPeriods);
     }
 
     /// <summary>What is to be released, single sequences first; empty when nothing was said.</summary>
@@ -54,17 +68,43 @@ internal sealed class ReleaseOptions
             .Select(Release)
             .ToList();
 
-        return advance is null && !asIs ? releases : [.. releases, new ReleaseCommand("", Advance: advance ?? 0)];
+        // These come after the last numbers, so that nothing is allowed as new before its number is stated.
+        foreach (var name in parsed.GetValue(_allowNewPeriods) ?? [])
+        {
+            if (SequenceName.Check(name) is { } error)
+            {
+                throw new CommandException(error, CommandException.Usage);
+            }
+
+            releases.Add(new ReleaseCommand(name) { AllowNew = true });
+        }
+
+        if (advance is not null || asIs)
+        {
+            releases.Add(new ReleaseCommand("", Advance: advance ?? 0));
+        }
+
+        if (parsed.GetValue(_allowNewNames))
+        {
+            releases.Add(new ReleaseCommand("") { AllowNew = true });
+        }
+
+        return releases;
     }
 
     /// <summary>What a release did, for people.</summary>
     public static string Told(ReleaseCommand release) =>
-        release.Numbers.Count > 0
-            ? $"{release.Name} goes on above {string.Join(" and ", release.Numbers)}; its other periods are closed until you name their last numbers, or run 'ordo seq close {release.Name} PERIOD --reopen'"
-        : release.Name.Length > 0 ? $"{release.Name} goes on"
-        : release.Advance > 0
-            ? "all sequences of the backup go on; names that it does not know, and numbers with a format, wait for --above, or for --as-is"
-        : "all sequences go on";
+        release switch
+        {
+            { AllowNew: true, Name: "" } => "new sequence names are allowed",
+            { AllowNew: true } => $"new periods of {release.Name} are allowed",
+            { Numbers.Count: > 0 } =>
+                $"{release.Name} goes on above {string.Join(" and ", release.Numbers)}; this does not release its other periods, including future ones (see --allow-new-periods)",
+            { Name.Length: > 0 } => $"{release.Name} goes on",
+            { Advance: > 0 } =>
+                "all sequences of the backup go on, except those with a format and those that were already fenced in the backup; this does not allow new names (see --allow-new-names)",
+            _ => "all sequences go on, except those that were already fenced in the backup",
+        };
 
     private static IEnumerable<(string Name, string Number)> Read(string text)
     {

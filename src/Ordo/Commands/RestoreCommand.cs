@@ -23,6 +23,7 @@ internal static class RestoreCommand
                 "Makes a new cluster from a backup. Its sequences give no ids before you say from where on.",
                 "ordo restore ordo.backup --data ordo-restored",
                 "ordo restore ordo.backup --data ordo-restored --above invoices=1236 --advance 10000",
+                "ordo restore ordo.backup --data ordo-restored --drop-user former-admin",
                 "ordo restore ordo.backup --config ordo.json --member 1 --data /var/lib/ordo"
             ),
             file,
@@ -90,6 +91,8 @@ internal static class RestoreCommand
         verb.Add(source);
         Array.ForEach<Option>([data, members, basePort, config, member], verb.Add);
         releases.AddTo(verb);
+        var users = new RestoreUserOptions();
+        users.AddTo(verb);
         verb.SetAction(parsed =>
         {
             var path = parsed.GetValue(config);
@@ -108,7 +111,7 @@ internal static class RestoreCommand
             }
 
             var said = releases.Of(parsed);
-            Restore(() => read(parsed.GetRequiredValue(source)), TargetOf, said);
+            Restore(() => read(parsed.GetRequiredValue(source)), TargetOf, said, users.Parse(parsed));
 
             Target TargetOf() =>
                 path is null
@@ -125,26 +128,28 @@ internal static class RestoreCommand
     private static void Restore(
         Func<(Guid Cluster, OrdoState State)> read,
         Func<Target> to,
-        IReadOnlyList<ReleaseCommand> releases
+        IReadOnlyList<ReleaseCommand> releases,
+        RestoreUserOptions.UserChanges users
     )
     {
         try
         {
             var target = to();
             target.RefuseUnlessEmpty();
-            var (from, state) = read();
+            var (from, state, roster) = target.Write(() =>
+            {
+                var (cluster, backup) = read();
+                RestoredCluster.ChangeUsers(backup, users.ToCommands(backup.Access.Users));
+                var others = target.Cluster.Members.Select(member => member.Id).Where(id => id != target.Member);
+                var first = new MemberId(target.Member);
+                var now = DateTimeOffset.UtcNow;
+                return (
+                    cluster,
+                    backup,
+                    RestoredCluster.Begin(backup, first, others, target.IsSecure, releases, now, target.Carried)
+                );
+            });
             var taken = DateTimeOffset.FromUnixTimeMilliseconds(state.TimeMs);
-            var others = target.Cluster.Members.Select(member => member.Id).Where(id => id != target.Member);
-            var roster = RestoredCluster.Begin(
-                state,
-                new MemberId(target.Member),
-                others,
-                target.IsSecure,
-                releases,
-                DateTimeOffset.UtcNow,
-                target.Carried
-            );
-            target.Write(roster, state);
             Console.Out.WriteLine(
                 $"restored cluster {from} as of {taken:yyyy-MM-dd HH:mm:ss} UTC as the new cluster {roster.Cluster}"
             );
@@ -154,12 +159,7 @@ internal static class RestoreCommand
                 Console.Out.WriteLine(ReleaseOptions.Told(release));
             }
 
-            if (!releases.Any(release => release.Name.Length == 0))
-            {
-                Console.Out.WriteLine(
-                    "then let sequences go on: ordo seq release --above NAME=ID (the last one in use), --advance N or --as-is"
-                );
-            }
+            RestoreReport.Write(Console.Out, state, users.NewAdminToken);
         }
         catch (Exception failure)
             when (failure
@@ -177,7 +177,7 @@ internal static class RestoreCommand
     }
 
     /// <summary>Where the new cluster begins.</summary>
-    /// <param name="Data">The target directory. It must be empty, except for <c>lost+found</c>.</param>
+    /// <param name="Data">The target directory. It must be empty or contain an interrupted restore.</param>
     /// <param name="Own">The directory of the member that begins.</param>
     /// <param name="IsSecure">Whether its members have certificates for each other.</param>
     /// <param name="Carried">
@@ -224,32 +224,73 @@ internal static class RestoreCommand
                 options.Tls.Authority.Length > 0,
                 options.Order == "etcd" ? options.ClusterName : null,
                 Path: null,
-                $"ordo serve --config {config} --member {first} --data {data}; then the others, each with an empty directory"
+                $"ordo serve --config {config} --member {first} --data {data}; then the others, each with an empty directory and without --bootstrap"
             );
         }
 
         public void RefuseUnlessEmpty()
         {
-            // A newly formatted ext4 volume contains this directory and nothing else.
-            const string lostAndFound = "lost+found";
-            if (
-                Directory.Exists(Data)
-                && new DirectoryInfo(Data).EnumerateFileSystemInfos().Any(entry => entry.Name != lostAndFound)
-            )
+            // A newly formatted ext4 volume contains lost+found and nothing else.
+            if (!Directory.Exists(Data) || ContainsOnly(Data, "lost+found", StorageLock.FileName))
+            {
+                return;
+            }
+
+            // An interrupted restore can be repeated. The member's own directory is checked once it is locked.
+            var canRepeat = Path is null
+                ? PendingRestore.ExistsIn(Own)
+                : Directory.Exists(Own)
+                    && (PendingRestore.ExistsIn(Own) || !File.Exists(Path))
+                    && Directory
+                        .EnumerateDirectories(Data)
+                        .Select(System.IO.Path.GetFileName)
+                        .All(name => name == "lost+found" || name == System.IO.Path.GetFileName(Own));
+            if (!canRepeat)
             {
                 throw new CommandException($"'{Data}' is in use. Give --data an empty directory.");
             }
         }
 
-        /// <summary>Nothing is taken away when this fails: what is there may be somebody else's by now.</summary>
-        public void Write(Roster roster, OrdoState state)
+        /// <summary>Writes the new cluster.</summary>
+        /// <param name="prepare">
+        /// Reads the source and prepares the state. This can take long, so the directory is marked before it runs. If it
+        /// fails, the directory is left as it was.
+        /// </param>
+        public (Guid From, OrdoState State, Roster Roster) Write(
+            Func<(Guid From, OrdoState State, Roster Roster)> prepare
+        )
         {
-            MemberDirectory.Restore(PosixDisk.CreateDirectory(Own), Own, new MemberId(Member), roster, state);
-            if (Path is not null)
+            var created = new[] { Own, System.IO.Path.GetFullPath(Data) }
+                .Distinct()
+                .Where(path => !Directory.Exists(path))
+                .ToList();
+            using var restore = PendingRestore.Begin(PosixDisk.CreateDirectory(Own), Own);
+            try
             {
-                Cluster.Save(Path); // Last: without it there is no cluster yet.
-                new PosixDisk(Data).FlushDirectory();
+                var prepared = prepare();
+                restore.Write(new MemberId(Member), prepared.Roster, prepared.State);
+                if (Path is not null)
+                {
+                    Cluster.Save(Path);
+                    new PosixDisk(Data).FlushDirectory();
+                }
+
+                restore.Complete();
+                return prepared;
+            }
+            catch
+            {
+                if (restore.TryCancel())
+                {
+                    restore.Dispose();
+                    created.ForEach(Directory.Delete);
+                }
+
+                throw;
             }
         }
+
+        private static bool ContainsOnly(string directory, params string[] names) =>
+            new DirectoryInfo(directory).EnumerateFileSystemInfos().All(entry => names.Contains(entry.Name));
     }
 }

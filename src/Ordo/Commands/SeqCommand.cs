@@ -262,7 +262,8 @@ internal static class SeqCommand
             "ordo seq release --above tickets=1236",
             "ordo seq release --above invoices=INV-2026-01236",
             "ordo seq release --above last-ids.txt",
-            "ordo seq release --advance 10000"
+            "ordo seq release --advance 10000",
+            "ordo seq release --allow-new-periods invoices --allow-new-names"
         )
         {
             servers,
@@ -274,7 +275,7 @@ internal static class SeqCommand
             if (releases.Count == 0)
             {
                 throw new CommandException(
-                    "Say how sequences go on: --above NAME=ID, --advance N or --as-is.",
+                    "Say how sequences go on: --above NAME=ID, --advance N or --as-is. For new ones: --allow-new-names or --allow-new-periods NAME.",
                     CommandException.Usage
                 );
             }
@@ -285,6 +286,7 @@ internal static class SeqCommand
                 var (name, above, advance) = release;
                 var body =
                     release.Numbers.Count > 0 ? JsonText.Of(new { Above = release.Numbers })
+                    : release.AllowNew ? """{"allowNew":true}"""
                     : above > 0 ? $$"""{"above":{{above}}}"""
                     : advance > 0 ? $$"""{"advance":{{advance}}}"""
                     : "{}";

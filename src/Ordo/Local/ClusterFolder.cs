@@ -83,6 +83,14 @@ internal sealed class ClusterFolder(string configPath, ClusterFile cluster, Stor
     {
         try
         {
+            if (
+                Directory.EnumerateDirectories(Path.GetDirectoryName(path)!).FirstOrDefault(PendingRestore.ExistsIn) is
+                { } unfinished
+            )
+            {
+                throw new CommandException(PendingRestore.DescribeUnfinished(unfinished));
+            }
+
             var cluster = File.Exists(path) ? ClusterFile.Load(path) : null;
             if (cluster is not null && IsAnother(cluster, members, basePort) && NeverStarted(path, cluster))
             {

@@ -122,6 +122,10 @@ internal static class Generators
                 ],
                 random.Chance(0.2)
             ),
+            14 when random.Chance(0.3) => new ReleaseCommand(random.Chance(0.5) ? "" : Name(random))
+            {
+                AllowNew = true,
+            },
             14 => new ReleaseCommand(
                 random.Chance(0.2) ? "" : Name(random),
                 Advance: random.Chance(0.5) ? 0 : Offset(random)

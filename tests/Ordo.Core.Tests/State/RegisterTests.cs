@@ -308,7 +308,7 @@ public sealed class RegisterTests
         var restored = new Driver(state);
         restored.Apply(new ReleaseCommand("invoices") { Numbers = ["INV-2026-00003"] });
         Assert.Equal("INV-2026-00004", Text(restored.Apply(new IssueCommand("invoices", LastDay))));
-        Assert.Equal(CommandStatus.PeriodClosed, restored.Apply(new IssueCommand("invoices", NewYear)).Status);
+        Assert.Equal(CommandStatus.Restored, restored.Apply(new IssueCommand("invoices", NewYear)).Status);
         restored.Apply(new ReleaseCommand("invoices") { Numbers = ["INV-2027-00002"] });
         Assert.Equal("INV-2027-00003", Text(restored.Apply(new IssueCommand("invoices", NewYear))));
         Assert.Equal("INV-2026-00005", Text(restored.Apply(new IssueCommand("invoices", LastDay))));

@@ -68,7 +68,7 @@ public sealed class RestoreTests
         Assert.Equal(CommandStatus.Restored, restored.Next("c").Status);
         restored.Apply(new ReleaseCommand(""));
         Assert.Equal(1, restored.Next("c").First);
-        Assert.Null(restored.State.Sequences.BackupMs);
+        Assert.Empty(restored.State.Sequences.ListFences());
     }
 
     [Fact]
@@ -119,15 +119,21 @@ public sealed class RestoreTests
         }
     }
 
-    [Fact]
-    public void A_name_that_the_backup_knows_as_removed_comes_back_where_it_is_told()
+    [Theory]
+    [InlineData(30, CommandStatus.Removed, 31)]
+    [InlineData(40, CommandStatus.Ok, 41)]
+    public void A_removed_name_returns_only_if_its_last_ID_is_newer_than_the_removal(
+        long last,
+        CommandStatus status,
+        long next
+    )
     {
         _driver.Next("gone", 30);
         _driver.Apply(new RemoveSequenceCommand("gone"));
         var restored = Restore();
-        restored.Apply(new ReleaseCommand("gone", Above: 20));
-        var loaded = new Driver(Images.Restore(restored.State.Image()));
-        Assert.Equal(31, loaded.Next("gone").First);
+        restored.Apply(new ReleaseCommand("gone", last));
+        var result = new Driver(Images.Restore(restored.State.Image())).Next("gone");
+        Assert.Equal((status, next), (result.Status, result.First));
     }
 
     [Fact]

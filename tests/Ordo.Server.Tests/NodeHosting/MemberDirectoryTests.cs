@@ -52,7 +52,7 @@ public sealed class MemberDirectoryTests
             using var again = MemberDirectory.Open(disk, "data", Self);
             if (again.Identity.Mark == before)
             {
-                Assert.InRange(operations, 0, 2); // Nothing has happened: the member asks again.
+                Assert.InRange(operations, 0, 4); // Nothing has happened: the member asks again.
                 again.OpenStorage(new WalOptions()).Dispose();
                 continue;
             }

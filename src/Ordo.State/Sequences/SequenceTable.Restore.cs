@@ -1,0 +1,173 @@
+using System;
+using System.Collections.Generic;
+using System.Globalization;
+using System.Linq;
+
+namespace Ordo.State;
+
+// What a restore and the release commands after it do to sequences.
+public sealed partial class SequenceTable
+{
+    internal FenceTable Fences { get; }
+
+    /// <summary>Returns the active fences, ordered by name and period. Empty unless the cluster was restored.</summary>
+    public IReadOnlyList<Fence> ListFences() =>
+        [.. Fences.All.Where(fence => fence.IsActive).Order(Comparer<Fence>.Create(Fence.Compare))];
+
+    /// <summary>Fences every sequence and period, including those that this state does not know.</summary>
+    internal void FenceAll(long backupMs)
+    {
+        var known = new List<(string Name, DateOnly? Period)>();
+        foreach (var name in _removed.Names)
+        {
+            known.Add((name, null));
+        }
+
+        foreach (var sequence in _byName.All)
+        {
+            known.Add((sequence.Row.Name, null));
+            foreach (var period in sequence.Register?.Periods ?? [])
+            {
+                known.Add((sequence.Row.Name, period.Row.Begin));
+            }
+        }
+
+        Fences.FenceAll(known, backupMs);
+    }
+
+    /// <summary>Executes a release that has no printed numbers. A rejected release changes nothing.</summary>
+    internal CommandStatus Release(ReleaseCommand release, Moment now)
+    {
+        if (release.Name.Length == 0)
+        {
+            return ReleaseAll(release);
+        }
+
+        return Find(release.Name) switch
+        {
+            null => ReleaseMissing(release),
+            { Register: { } register } => ReleaseRegister(register, release, now),
+            var sequence => ReleasePlain(sequence, release),
+        };
+    }
+
+    private CommandStatus ReleaseAll(ReleaseCommand release)
+    {
+        if (release.AllowNew)
+        {
+            Fences.AllowNewNames();
+            return CommandStatus.Ok;
+        }
+
+        if (release.Advance == 0)
+        {
+            Fences.ReleaseLatestRestore();
+            return CommandStatus.Ok;
+        }
+
+        // Skipping IDs helps only where the backup says from which ID to skip.
+        var sequences = _byName
+            .All.Where(sequence =>
+                sequence.Register is null
+                && Fences.Contains(sequence.Row.Name)
+                && Fences.Find(sequence.Row.Name).State == FenceState.Fenced
+            )
+            .ToList();
+        if (!sequences.TrueForAll(sequence => sequence.Row.TryLeaveOut(release.Advance, out _)))
+        {
+            return CommandStatus.Exhausted;
+        }
+
+        sequences.ForEach(sequence => ReleasePlain(sequence, release));
+        return CommandStatus.Ok;
+    }
+
+    private CommandStatus ReleasePlain(Sequence sequence, ReleaseCommand release)
+    {
+        if (release.AllowNew)
+        {
+            return CommandStatus.NoRegister;
+        }
+
+        // A repeated release must not skip IDs again. A last ID still counts, because the first may have been too low.
+        if (release.Above == 0 && !Fences.Find(sequence.Row.Name).IsActive)
+        {
+            return CommandStatus.Ok;
+        }
+
+        var row = sequence.Row;
+        var fits =
+            release.Above > 0
+                ? row.TryGoAbove(release.Above, out var next)
+                : row.TryLeaveOut(release.Advance, out next);
+        if (!fits)
+        {
+            return CommandStatus.Exhausted;
+        }
+
+        _content.Replace(ref sequence.Row, next);
+        Fences.ReleaseSequence(row.Name);
+        return CommandStatus.Ok;
+    }
+
+    private CommandStatus ReleaseRegister(Register register, ReleaseCommand release, Moment now)
+    {
+        if (release.Above > 0)
+        {
+            // A printed number may consist of digits only.
+            return Registers.GoAbove(register, [release.Above.ToString(CultureInfo.InvariantCulture)], now);
+        }
+
+        if (release.Advance > 0)
+        {
+            return CommandStatus.NoNumber; // A register accounts for every number, so it cannot skip any.
+        }
+
+        if (release.AllowNew)
+        {
+            Fences.AllowNewPeriods(release.Name);
+        }
+        else
+        {
+            Fences.ReleaseSequence(release.Name);
+        }
+
+        return CommandStatus.Ok;
+    }
+
+    /// <summary>Releases a name that has no sequence: the backup does not know it, or knows it as removed.</summary>
+    private CommandStatus ReleaseMissing(ReleaseCommand release)
+    {
+        var name = release.Name;
+        if (release.AllowNew || release.Advance > 0)
+        {
+            return CommandStatus.NotFound;
+        }
+
+        if (release.Above == long.MaxValue)
+        {
+            return CommandStatus.Exhausted;
+        }
+
+        // A removal in the backup stays in force, unless the last ID proves that the sequence was created again.
+        var wasRemoved = _removed.TryFind(name, out var removed);
+        var wasCreated = release.Above > 0 && (!wasRemoved || release.Above >= removed.NextId);
+        if (wasCreated)
+        {
+            // It gets the settings of a sequence that its first request created.
+            if (TryCreate(name, start: 1, step: 1, RequestKey.DefaultRetentionMs, out _) is not { } sequence)
+            {
+                return CommandStatus.SequencesFull;
+            }
+
+            _content.Replace(ref sequence.Row, sequence.Row with { Last = release.Above });
+        }
+        else if (Fences.Find(name).IsActive && !Fences.Contains(name) && Fences.NameCount > _limits.MaxSequences)
+        {
+            return CommandStatus.SequencesFull; // Otherwise names without a sequence could grow the table forever.
+        }
+
+        Fences.ReleaseSequence(name);
+        return CommandStatus.Ok;
+    }
+}

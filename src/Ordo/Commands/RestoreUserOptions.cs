@@ -1,0 +1,84 @@
+using System.CommandLine;
+using System.Security.Cryptography;
+using System.Text;
+using Ordo.CommandLine;
+using Ordo.State;
+
+namespace Ordo.Commands;
+
+/// <summary><c>--drop-user</c> and <c>--drop-all-users</c>: which users of a backup must not return.</summary>
+internal sealed class RestoreUserOptions
+{
+    /// <summary>The user that replaces all others. A cluster without any user would be open to everyone.</summary>
+    public const string NewAdmin = "restore-admin";
+
+    private const int TokenLength = 40;
+
+    private readonly Option<string[]> _drop = new("--drop-user")
+    {
+        Description = "Do not restore this user, for example because it was revoked after the backup. Can be repeated.",
+        HelpName = "NAME",
+        AllowMultipleArgumentsPerToken = false,
+    };
+
+    private readonly Option<bool> _dropAll = new("--drop-all-users")
+    {
+        Description = $"Do not restore any user. Creates the admin '{NewAdmin}' instead, and prints its token.",
+    };
+
+    public void AddTo(Verb verb)
+    {
+        verb.Add(_drop);
+        verb.Add(_dropAll);
+    }
+
+    /// <exception cref="CommandException">The options contradict each other, or a name is invalid.</exception>
+    public UserChanges Parse(ParseResult parsed)
+    {
+        var names = (parsed.GetValue(_drop) ?? []).Distinct().ToList();
+        var dropAll = parsed.GetValue(_dropAll);
+        if (dropAll && names.Count > 0)
+        {
+            throw new CommandException("Give --drop-user or --drop-all-users, not both.", CommandException.Usage);
+        }
+
+        if (names.Select(name => SequenceName.Check(name, of: "user")).FirstOrDefault(e => e is not null) is { } error)
+        {
+            throw new CommandException(error, CommandException.Usage);
+        }
+
+        return new UserChanges(
+            names,
+            dropAll ? RandomNumberGenerator.GetHexString(TokenLength, lowercase: true) : null
+        );
+    }
+
+    /// <param name="Dropped">The users that were named.</param>
+    /// <param name="NewAdminToken">The token of the admin that replaces all users. Null if users are kept.</param>
+    internal sealed record UserChanges(IReadOnlyList<string> Dropped, string? NewAdminToken)
+    {
+        /// <summary>Returns the commands that make these changes to the users of a backup.</summary>
+        public IReadOnlyList<SetAccessCommand> ToCommands(IReadOnlyList<AccessUser> users)
+        {
+            if (NewAdminToken is null)
+            {
+                return [.. Dropped.Select(Drop)];
+            }
+
+            // An admin must exist at every step, so one is dropped only after the new one was added. The others go
+            // first, which frees capacity.
+            var digest = SHA256.HashData(Encoding.UTF8.GetBytes(NewAdminToken));
+            var lastAdmin = users.FirstOrDefault(user => user.IsAdmin)?.Name ?? NewAdmin;
+            var commands = users.Select(user => user.Name).Where(name => name != lastAdmin).Select(Drop).ToList();
+            commands.Add(new SetAccessCommand(NewAdmin, digest, [new AccessRule(Right.Admin, "")]));
+            if (lastAdmin != NewAdmin)
+            {
+                commands.Add(Drop(lastAdmin));
+            }
+
+            return commands;
+        }
+
+        private static SetAccessCommand Drop(string name) => new(name, Digest: default, Rules: []);
+    }
+}
