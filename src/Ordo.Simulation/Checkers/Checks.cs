@@ -12,21 +12,35 @@ namespace Ordo.Simulation;
 /// </summary>
 internal sealed class Checks
 {
-    private readonly OrdoState _measure = new();
+    /// <summary>A reload copies the state of all clients, so it is rare enough to keep a seed fast.</summary>
+    private const double ReloadChance = 0.05;
+
+    private readonly Func<OrdoState> _createState;
+    private readonly OrdoState _measure;
     private readonly bool _keepLog;
+    private Action<Execution>? _onExecuted;
 
     /// <param name="keepLog">
     /// Whether the members keep the log, so that each entry must be on a majority of their disks.
     /// </param>
-    public Checks(IReadOnlyList<MemberId> members, bool keepLog)
+    /// <param name="restored">What the cluster starts with, if it is restored from a backup.</param>
+    public Checks(IReadOnlyList<MemberId> members, bool keepLog, RestoredStart? restored = null)
     {
+        _createState = () => restored?.State.Load() ?? new OrdoState();
+        _measure = _createState();
+        States = new EqualStates(_measure.Position);
         _keepLog = keepLog;
         Flushed = new FlushedOnMajority();
-        Members = new OneMembership(members);
+        Members = new OneMembership(restored?.Roster.Membership ?? new Membership(members));
         Age = new AgeKeepsPace(members.Count);
         Pages = new SameMessages(Offsets);
         Replicas = new EqualReplicas(Offsets);
         States.Measure(_measure.Hash);
+        if (restored is not null)
+        {
+            // The restored snapshot stands for the first entry of the log.
+            Committed.Delivers(members[0], new Entry(new LogIndex(1), new Term(1), EntryKind.NoOp, default));
+        }
     }
 
     public OneLeaderPerTerm Leaders { get; } = new();
@@ -39,7 +53,10 @@ internal sealed class Checks
 
     public OneMembership Members { get; }
 
-    public EqualStates States { get; } = new();
+    public EqualStates States { get; }
+
+    /// <summary>Null unless the run has generated commands.</summary>
+    public SnapshotDeterminesState? Snapshots { get; private set; }
 
     public IdsInOrder Ids { get; } = new();
 
@@ -68,6 +85,13 @@ internal sealed class Checks
     /// <summary>How many commands were executed.</summary>
     public ulong Position => _measure.Position;
 
+    /// <summary>Adds the checkers for generated commands. Call it before the first entry is applied.</summary>
+    public void WatchGeneratedCommands(NumbersStayUnique numbers, SeededRandom random, Action<Execution>? observer)
+    {
+        Snapshots = new SnapshotDeterminesState(_createState, random, ReloadChance);
+        _onExecuted = numbers.OnApplied + observer;
+    }
+
     /// <summary>A member delivers an entry.</summary>
     public void Delivers(MemberId member, in Entry entry, Instant now)
     {
@@ -86,6 +110,7 @@ internal sealed class Checks
         {
             Level.Raised(FeatureLevel.Members, _measure.Position + 1, Membership.Read(entry.Command.Span).All);
             _measure.ChangeMembers(entry.Command.Span);
+            Snapshots?.OnMembersChanged(entry.Command.Span);
             States.Measure(_measure.Hash);
         }
 
@@ -111,6 +136,14 @@ internal sealed class Checks
         Age.Executed(now, _measure.TimeMs);
         CommandCodec.TryRead(entry.Command.Span, out var envelope);
         var execution = new Execution(_measure.Position, envelope!, applied.Result);
+        Snapshots?.OnApplied(entry.Command.Span, execution, _measure.Hash);
+        _onExecuted?.Invoke(execution);
+        if (CommandGenerator.Owns(execution.Envelope.Command))
+        {
+            Once.CheckOrigin(execution); // The checkers below model only what the other clients do.
+            return;
+        }
+
         Ids.Executed(execution);
         Once.Executed(execution);
         Numbers.Executed(execution);

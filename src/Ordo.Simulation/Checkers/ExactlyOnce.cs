@@ -38,8 +38,8 @@ internal sealed class ExactlyOnce
             _ => null,
         };
 
-    /// <summary>A command took effect.</summary>
-    public void Executed(Execution execution)
+    /// <summary>Checks only the origin, for a command whose keys and sessions are misused on purpose.</summary>
+    public void CheckOrigin(Execution execution)
     {
         var envelope = execution.Envelope;
         var life = (envelope.Origin.Member, envelope.Origin.Boot);
@@ -49,6 +49,13 @@ internal sealed class ExactlyOnce
         }
 
         _origins[life] = envelope.Origin.Number;
+    }
+
+    /// <summary>A command took effect.</summary>
+    public void Executed(Execution execution)
+    {
+        CheckOrigin(execution);
+        var envelope = execution.Envelope;
         if (envelope.Session is { } session)
         {
             ExecutedInSession(session, execution);
@@ -59,7 +66,7 @@ internal sealed class ExactlyOnce
         }
         else if (envelope.Command is NextCommand plain && execution.GivesIds)
         {
-            BalanceOf(life.Member, life.Boot, plain.Name, plain.Count).Executed++;
+            BalanceOf(envelope.Origin.Member, envelope.Origin.Boot, plain.Name, plain.Count).Executed++;
         }
     }
 

@@ -8,11 +8,14 @@ namespace Ordo.Simulation;
 /// One membership follows another, each by one vote at most, so that any two majorities of neighbours have a member in
 /// common (thesis §4.1); and no life of a member comes back.
 /// </summary>
-internal sealed class OneMembership(IReadOnlyList<MemberId> members)
+internal sealed class OneMembership(Membership first)
 {
     private readonly HashSet<MemberId> _gone = [];
     private readonly List<Membership> _seen = [];
-    private Membership _last = new(members);
+    private Membership _last = first;
+
+    public OneMembership(IReadOnlyList<MemberId> members)
+        : this(new Membership(members)) { }
 
     /// <summary>
     /// The last one that was delivered, and those that were in some log and may come next: a leader counts by its own.

@@ -9,6 +9,9 @@ public sealed class Violation(string checker, string what, Exception? cause = nu
     /// <summary>The checker that saw it.</summary>
     public string Checker { get; } = checker;
 
+    /// <summary>The message without the name of the checker.</summary>
+    public string Description { get; } = what;
+
     /// <summary>What was broken while something happened; null when nothing was.</summary>
     public static Violation? In(Action what)
     {

@@ -10,6 +10,9 @@ internal sealed class Counters
     public long Twice;
     public long Overtaken;
     public long Starts;
+    public long RestartsFromSnapshot;
+    public long Restores;
+    public long RequestsFenced;
     public long Leaders;
     public long StopsByDisk;
     public long OldCopiesFound;

@@ -87,6 +87,9 @@ internal sealed record SeedProfile
     /// </summary>
     public required long TopicRoom { get; init; }
 
+    /// <summary>Whether clients also send random commands of every kind, and their backups are restored.</summary>
+    public bool HasRandomClients { get; init; }
+
     /// <summary>What faults are drawn from.</summary>
     public required FaultTheme Theme { get; init; }
 
@@ -145,6 +148,7 @@ internal sealed record SeedProfile
             HasTopics = random.Chance(0.5),
             BeginsOld = random.Chance(0.3),
             TopicRoom = random.Chance(0.5) ? random.Between(1_500, 8_000) : 1_000_000,
+            HasRandomClients = random.Chance(0.4),
         };
     }
 

@@ -82,6 +82,7 @@ internal sealed class Watch(World world)
         }
 
         var order = recovered.Order;
+        world.Counters.RestartsFromSnapshot += order.SnapshotIndex.Value > 0 ? 1 : 0;
         _views[process.Id] = new View { Applied = order.SnapshotIndex };
         _checks.Flushed.Recovered(process.Self, order.SnapshotIndex, order.Entries.Span, _checks.Committed);
         _checks.States.At(process.Id, recovered.State.Position, recovered.State.Hash);

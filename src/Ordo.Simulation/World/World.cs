@@ -9,7 +9,7 @@ namespace Ordo.Simulation;
 /// One run: a cluster of the product's members over simulated network, disks and clocks, with clients, faults and
 /// checkers. Everything happens on one thread and follows from the seed and the code.
 /// </summary>
-internal sealed class World
+internal sealed partial class World
 {
     /// <summary>What every seed reaches before its clients stop.</summary>
     public const int LeastOperations = 2000;
@@ -22,6 +22,7 @@ internal sealed class World
     private static readonly TimeSpan RestLimit = TimeSpan.FromSeconds(40);
 
     private readonly ulong _seed;
+    private readonly TextWriter? _traceSink;
     private readonly SeededRandom _random;
     private readonly List<Client> _clients = [];
     private readonly List<Action> _atTheEnd = [];
@@ -33,20 +34,23 @@ internal sealed class World
     /// <param name="carrier">
     /// Connects a member that has read its directory to what orders in the place of the members.
     /// </param>
+    /// <param name="restored">What the cluster starts with, if it is restored from a backup.</param>
     public World(
         ulong seed,
         SeedProfile profile,
         TextWriter? trace = null,
-        Func<MemberProcess, Recovered, ICarrier>? carrier = null
+        Func<MemberProcess, Recovered, ICarrier>? carrier = null,
+        RestoredStart? restored = null
     )
     {
         Carrier = carrier;
         _seed = seed;
+        _traceSink = trace;
         _random = RandomFor("world");
         Trace = new Trace(trace, Events);
         Profile = profile;
         Members = [.. Enumerable.Range(1, Profile.Members).Select(number => new MemberId(number))];
-        Checks = new Checks(Members, keepLog: carrier is null);
+        Checks = new Checks(Members, keepLog: carrier is null, restored);
         Watch = new Watch(this);
         Network = new Network(this, Members);
         Hosts = [.. Members.Select(member => new Host(this, member))];
@@ -129,6 +133,13 @@ internal sealed class World
         Trace.Line($"seed {_seed} {Profile}");
         FormCluster();
         StartClients();
+        var numbers = new NumbersStayUnique();
+        var generator = new CommandGenerator(RandomFor("generated commands"), numbers);
+        if (Profile.HasRandomClients)
+        {
+            StartRandomClients(generator, numbers);
+        }
+
         Faults.Schedule(FaultsFrom, FaultsUntil);
         if (Carrier is null && RandomFor("members").Chance(0.4))
         {
@@ -151,6 +162,10 @@ internal sealed class World
         ReadRegisters();
         Checks.Once.Finish();
         Checks.Age.Finish();
+        if (Profile.HasRandomClients)
+        {
+            RunRestores(generator, numbers);
+        }
     }
 
     /// <summary>Lets the members meet, and starts them.</summary>
@@ -299,7 +314,11 @@ internal sealed class World
     {
         foreach (var topics in Hosts.Select(host => host.Serving!.Member!.State.Topics))
         {
-            foreach (var topic in topics.List(after: "", limit: 100))
+            foreach (
+                var topic in topics
+                    .List(after: "", limit: 100)
+                    .Where(topic => !topic.Name.StartsWith(CommandGenerator.Prefix, StringComparison.Ordinal))
+            )
             {
                 var place = new TopicPlace(topic.Id, topic.First);
                 while (topics.Read(topic.Name, place) is { } page)
@@ -316,7 +335,9 @@ internal sealed class World
     private void ReadRegisters()
     {
         foreach (
-            var state in Hosts.Select(host => host.Serving!.Member!.State).Where(state => state.Registers.Count > 0)
+            var state in Hosts
+                .Select(host => host.Serving!.Member!.State)
+                .Where(state => state.Registers.Describe(DocumentClient.Invoices) is not null)
         )
         {
             Checks.Numbers.Finish(

@@ -25,6 +25,8 @@ internal sealed record PlantedDefect(string Name, string? Theme = null)
         new("damage-taken-for-a-torn-tail"),
         new("damaged-directory-emptied-too-early"),
         new("archive-without-the-last-voids"),
+        new("period-cache-ignores-format"),
+        new("unknown-period-not-fenced"),
     ];
 
     /// <summary>The patch, a unified diff against the root of the repository.</summary>

@@ -12,6 +12,9 @@ internal sealed class RunTotals
     /// <summary>Events without which a run shows too little.</summary>
     public static readonly string[] Needed =
     [
+        nameof(Counters.RestartsFromSnapshot),
+        nameof(Counters.Restores),
+        nameof(Counters.RequestsFenced),
         nameof(Counters.ReadsAtFaultyLeader),
         nameof(Counters.ReadsAfterFaultyLeader),
         nameof(Counters.LocalReads),
