@@ -23,7 +23,8 @@ internal sealed class CommandAttempt(
     Host target,
     Command command,
     SessionPlace? session,
-    Action<CommandAttempt, Ending, CommandResult> ended
+    Action<CommandAttempt, Ending, CommandResult> ended,
+    Principal principal = default
 ) : Attempt(world, target), ICommandCaller
 {
     public Command Command => command;
@@ -42,7 +43,7 @@ internal sealed class CommandAttempt(
         AfterTravel(() => End(ending, default));
     }
 
-    protected override MemberInput Input(Instant deadline) => new SubmitInput(this, command, session, deadline);
+    protected override MemberInput Input(Instant deadline) => new SubmitInput(this, command, session, deadline, principal);
 
     protected override void Refused() => End(Ending.NotDone, default);
 
