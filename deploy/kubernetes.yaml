@@ -91,7 +91,8 @@ spec:
             - name: ORDO_MEMBER
               valueFrom:
                 fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" }
-            # Lets a new cluster begin. Take it out once it has: kubectl set env statefulset/ordo ORDO_BOOTSTRAP-
+            # For the first start only. If it stays, pods that lose their volumes start an empty cluster that issues the
+            # same numbers again. Once the pods are ready, delete it here and apply this file again.
             - { name: ORDO_BOOTSTRAP, value: "true" }
           ports:
             - { name: api, containerPort: 7410 }

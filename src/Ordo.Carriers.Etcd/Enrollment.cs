@@ -29,11 +29,11 @@ internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
     private string Mark => _own.Mark.ToString();
 
     /// <summary>
-    /// Enters the member. False while there is no cluster, and this member may not begin one (PROMISES 9).
+    /// Enrolls the member. Returns null on success, or the reason why the member has to wait for a cluster.
     /// </summary>
     /// <param name="revision">Where its snapshot ends.</param>
     /// <exception cref="MemberInvariantException">It does not belong here.</exception>
-    public async Task<bool> TryEnterAsync(long revision, bool bootstrap)
+    public async Task<string?> TryEnterAsync(long revision, bool bootstrap)
     {
         var known = SmallFile.TryLoad(member.Disk, KnownFile);
         var isRestored = revision == EtcdLeader.Restored;
@@ -48,9 +48,24 @@ internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
             }
 
             List<Hello> others = [.. found.Below("members/").Select(other => other.Greeting)];
-            if (others.Count == 0 && !bootstrap && !isRestored)
+            if (others.Count == 0 && !isRestored)
             {
-                return false;
+                if (!bootstrap)
+                {
+                    return $"Below '{keys.Prefix}' in etcd there is no cluster, and this member waits for one. See "
+                        + "whether etcd:prefix is right; to begin a new cluster, start a member once with --bootstrap.";
+                }
+
+                if (await member.FindServingPeer() is { } peer)
+                {
+                    if ((await keys.ReadAsync("members/")).Below("members/").Any())
+                    {
+                        continue; // The peer has bootstrapped this very cluster in the meantime.
+                    }
+
+                    return $"There is no cluster below '{keys.Prefix}' in etcd, but member {peer} already belongs to "
+                        + "one, so this member does not bootstrap. Give it the same etcd:servers and etcd:prefix.";
+                }
             }
 
             EnsureSameCluster(others, isRestored);
@@ -93,7 +108,7 @@ internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
         }
 
         await keys.WriteAsync(Greeting(), keys.Put(Start, _boot));
-        return true;
+        return null;
     }
 
     /// <summary>Why the member stops when etcd was set back before it has started; else null.</summary>

@@ -182,12 +182,9 @@ public sealed partial class EtcdCarrier : ICarrier
     /// <summary>Gives the member the log from where it stands: first what is there, then what comes.</summary>
     private async Task FollowAsync(bool bootstrap)
     {
-        while (!await _enrollment.TryEnterAsync(_gate.Ask(leader => leader.Revision), bootstrap))
+        while (await _enrollment.TryEnterAsync(_gate.Ask(leader => leader.Revision), bootstrap) is { } reason)
         {
-            Change(
-                ref _waitsFor,
-                $"Below '{_keys.Prefix}' in etcd there is no cluster, and this member waits for one. See whether etcd:prefix is right; to begin a new cluster, start a member once with --bootstrap."
-            );
+            Change(ref _waitsFor, reason);
             await Task.Delay(TendEvery, _stop.Token);
         }
 

@@ -32,6 +32,9 @@ public interface ICarrier : IAsyncDisposable
 /// <param name="Disk">Where the carrier may keep a small file of its own.</param>
 /// <param name="Post">Takes what the leader says, from any thread.</param>
 /// <param name="Fail">Stops the member, and says why.</param>
+/// <param name="FindServingPeer">
+/// Asks the configured peers, and returns the number of one that serves a cluster, or null if none does.
+/// </param>
 public sealed record CarrierMember(
     Hello Greeting,
     Recovered Recovered,
@@ -39,5 +42,6 @@ public sealed record CarrierMember(
     IDisk Disk,
     Action<MemberInput> Post,
     Action<Exception> Fail,
+    Func<Task<int?>> FindServingPeer,
     ILogger Log
 );

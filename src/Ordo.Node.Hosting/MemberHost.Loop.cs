@@ -83,6 +83,7 @@ public sealed partial class MemberHost
                 _directory.Disk,
                 PostQuietly,
                 Fail,
+                FindServingPeerAsync,
                 _log
             )
         );
@@ -159,6 +160,7 @@ public sealed partial class MemberHost
     {
         lock (_formationLock)
         {
+            UpdateStatus();
             var identity = _formation.IdentityFor(recovered.Start);
             try
             {

@@ -88,10 +88,8 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
                 members.Add(Formation.Carrier); // 255, which the list of members may not have then.
             }
 
-            var identity =
-                options.Carrier is not null ? Formation.Under(options.ClusterName, members, _directory.Identity)
-                : _isNew && options is { Bootstrap: true, ClusterName: { Length: > 0 } name }
-                    ? Formation.ByName(name, members, Self, options.Certificates is not null)
+            var identity = options.Carrier is not null
+                ? Formation.Under(options.ClusterName, members, _directory.Identity)
                 : _directory.Identity;
             identity = options.Carrier is null ? identity : identity with { Roster = WithAddresses(identity.Roster!) };
             _formation = new Formation(
@@ -99,7 +97,9 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
                 identity,
                 options.Bootstrap,
                 Guid.NewGuid(),
-                options.Certificates is not null
+                options.Certificates is not null,
+                options.ClusterName,
+                listens: Configured.PeerEndPoint.Port != 0 // No cluster can list a member that has no peer port.
             );
             KeepIdentity();
         }
@@ -208,17 +208,14 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
     /// <summary>Starts dialing the peers and, once the cluster is formed, the member itself.</summary>
     public void Start()
     {
-        if (_formation.State == FormationState.NotFormed)
-        {
-            LogNotFormed(_options.DataDirectory, _options.SettingPrefix);
-        }
-        else if (_formation.State == FormationState.OldCopy)
-        {
-            LogOldCopy(_options.DataDirectory);
-        }
-
         lock (_formationLock)
         {
+            LogInitialState();
+            if (_formation.IsListening)
+            {
+                _ = ListenAsync();
+            }
+
             _links.Follow(_formation.Identity.Roster);
         }
 
@@ -404,6 +401,7 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
     {
         lock (_formationLock)
         {
+            UpdateStatus();
             return _formation.HelloTo(peer, _notes?.Of(peer)) with
             {
                 Peers = MemberAddress.Of(Configured.PeerEndPoint),
@@ -435,6 +433,7 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
 
             var (state, roster) = (_formation.State, _formation.Identity.Roster);
             _formation.FlushedRecord = Volatile.Read(ref _flushedRecord);
+            UpdateStatus();
             refusal = _formation.Take(hello);
             refusal =
                 hello.Level < _level
@@ -503,6 +502,11 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
             _directory.Keep(_formation.Identity);
         }
 
+        if (_formation.State != FormationState.Forming)
+        {
+            _decided.TrySetResult();
+        }
+
         if (
             _formation.State != FormationState.Formed
             || !_formed.TrySetResult()
@@ -539,6 +543,12 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
         {
             case FormationState.Emptied:
                 LogEmptied(_options.DataDirectory, _formation.FoundCluster, Self.Value);
+                break;
+            case FormationState.NotFormed when _options.Bootstrap:
+                LogBootstrapSkipped(_formation.FoundCluster, _options.SettingPrefix);
+                break;
+            case FormationState.Duplicate:
+                StopDuplicate();
                 break;
             case FormationState.Removed:
                 LogRemoved(_options.DataDirectory);
@@ -585,7 +595,13 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
     /// <summary>The loop has ended by itself, which is told in a moment.</summary>
     private bool HasFailed =>
         _turns.IsCancellationRequested
-        && _formation.State is not (FormationState.OldCopy or FormationState.Removed or FormationState.Replaced);
+        && _formation.State
+            is not (
+                FormationState.OldCopy
+                or FormationState.Removed
+                or FormationState.Replaced
+                or FormationState.Duplicate
+            );
 
     /// <summary>Why the member takes no requests, in one sentence or two.</summary>
     public string ReasonNotRunning() =>
@@ -595,14 +611,13 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
             (FormationState.Formed, _) => "This member is starting. Retry after a moment.",
             (FormationState.Damaged or FormationState.Replaced, _) =>
                 $"{_damage} This member takes no part until the others, a majority of them, go on without its directory. Then it begins with an empty one.".TrimStart(),
-            (FormationState.Forming, _) =>
-                "The cluster is being formed: this member waits until all configured members have started."
-                    + (LastRefusal is { } refusal ? $" {refusal}" : ""),
+            (FormationState.Forming, _) => DescribeBootstrap(),
+            (FormationState.Duplicate, _) => DescribeDuplicate(),
             (FormationState.NotFormed, _) when _formation.FoundCluster != Guid.Empty =>
                 $"This member is no member of cluster {_formation.FoundCluster} yet. Have it join: ordo cluster add {MemberAddress.Of(Configured.PeerEndPoint)}",
             (FormationState.Removed, _) =>
                 "This member was removed from the cluster, or another directory has its place. To have it join again, start it with an empty directory"
-                    + (_formation.Identity.Roster!.IsNamed ? $" and {_options.SettingPrefix}bootstrap off." : "."),
+                    + $" and {_options.SettingPrefix}bootstrap off.",
             (FormationState.NotFormed, _) =>
                 $"No cluster is formed in this directory. Start every member once with {_options.SettingPrefix}bootstrap.",
             (FormationState.OldCopy, _) =>

@@ -23,7 +23,7 @@ public sealed record MemberHostOptions : MemberSettings
     /// <summary>It is created when it does not exist.</summary>
     public required string DataDirectory { get; init; }
 
-    /// <summary>Whether a new directory may take part in forming a cluster (PROMISES 9).</summary>
+    /// <summary>Whether an empty data directory may take part in bootstrapping a cluster.</summary>
     public bool Bootstrap { get; init; }
 
     /// <summary>

@@ -16,6 +16,16 @@ public record MemberSettings
     /// <remarks>1 ms to half of the shortest time-out. Default 50 ms.</remarks>
     public TimeSpan Heartbeat { get; set; } = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>
+    /// How long a member with an empty data directory listens for an existing cluster before it takes part in
+    /// bootstrapping a new one (<c>cluster:discoveryMs</c>).
+    /// </summary>
+    /// <remarks>
+    /// 0 to 10 minutes. The default is 2 seconds; a running cluster dials a missing member twice a second. A member
+    /// without a peer port does not wait, because no cluster can reach it.
+    /// </remarks>
+    public TimeSpan DiscoveryPeriod { get; set; } = TimeSpan.FromSeconds(2);
+
     /// <summary>How many bytes are delivered between two snapshots (<c>storage:snapshotEveryBytes</c>).</summary>
     /// <remarks>64 KiB to 1 GiB. Default 16 MiB.</remarks>
     public long SnapshotEveryBytes { get; set; } = 16 * 1024 * 1024;

@@ -16,6 +16,15 @@ public sealed record DirectoryIdentity(MemberId Member, Guid Mark, Roster? Roste
     /// <summary>Whether another member has found it to be an older copy.</summary>
     public bool IsOldCopy { get; init; }
 
+    /// <summary>How and when the cluster was created.</summary>
+    public ClusterOrigin Origin { get; init; }
+
+    /// <summary>
+    /// The ID of an existing cluster that this directory has found and does not belong to, or an empty ID. A directory
+    /// without a cluster never bootstraps one after that. A directory with a cluster belongs to a duplicate.
+    /// </summary>
+    public Guid FoundCluster { get; init; }
+
     /// <summary>The member with its life, which the cluster gives it.</summary>
     public MemberId Id => Roster?.Of(Mark)?.Id ?? Member;
 }
@@ -44,7 +53,23 @@ public sealed record Hello(
     bool IsSecure = false,
     bool IsDamaged = false,
     string Program = ""
-);
+)
+{
+    /// <summary>How and when the sender's cluster was created.</summary>
+    public ClusterOrigin Origin { get; init; }
+
+    /// <summary>The sender's <see cref="DirectoryIdentity.FoundCluster"/>.</summary>
+    public Guid FoundCluster { get; init; }
+
+    /// <summary>Whether the sender has no cluster and is still listening for an existing one.</summary>
+    public bool IsListening { get; init; }
+
+    /// <summary>Whether the sender knows a leader of its cluster.</summary>
+    public bool HasLeader { get; init; }
+
+    /// <summary>Whether the handshake arrived over mutual TLS. The receiver sets this; it is never sent.</summary>
+    public bool IsAuthenticated { get; init; }
+}
 
 /// <summary>
 /// Why a connection to a peer is of no use; <paramref name="Passes"/>: nothing is wrong with the peer.
@@ -57,7 +82,7 @@ public enum FormationState
     /// <summary>Its directory is part of a formed cluster: it may vote and acknowledge.</summary>
     Formed,
 
-    /// <summary>It waits for all configured members to be there, all of them new.</summary>
+    /// <summary>It may bootstrap a cluster, and waits until <see cref="Bootstrapper"/> allows that.</summary>
     Forming,
 
     /// <summary>
@@ -85,6 +110,9 @@ public enum FormationState
 
     /// <summary>The cluster goes on without it, or with another directory in its place.</summary>
     Removed,
+
+    /// <summary>Its cluster was bootstrapped beside an existing one and has stopped for good.</summary>
+    Duplicate,
 }
 
 /// <summary>
@@ -104,37 +132,45 @@ public sealed class Formation
     private const int MaxStarts = 1000;
 
     private readonly IReadOnlyList<MemberId> _members;
-    private readonly Guid _newCluster;
     private readonly bool _isSecure;
-    private readonly Dictionary<MemberId, Guid> _met = [];
+    private readonly Bootstrapper _bootstrapper;
+    private readonly DuplicateDetector _duplicates = new();
+    private bool _listens;
 
     /// <summary>
     /// Starts with what the directory holds. <paramref name="newCluster"/> is the id if this member is the one to form.
     /// </summary>
     /// <param name="members">Those of the configuration.</param>
     /// <param name="isSecure">Whether a cluster that it forms speaks TLS only.</param>
+    /// <param name="name">The name of a cluster that a quorum of its members may bootstrap, or an empty string.</param>
+    /// <param name="listens">Whether an empty directory waits for <see cref="EndListening"/>.</param>
     public Formation(
         IReadOnlyList<MemberId> members,
         DirectoryIdentity identity,
         bool bootstrap,
         Guid newCluster,
-        bool isSecure = false
+        bool isSecure = false,
+        string name = "",
+        bool listens = false
     )
     {
         _members = members;
-        (_newCluster, _isSecure) = (newCluster, isSecure);
+        _isSecure = isSecure;
+        _bootstrapper = new Bootstrapper(members, identity, newCluster, name, isSecure);
+        _listens = listens;
         Identity = identity;
         if (identity.Roster is { } formed && Differs(formed, members) is { } difference)
         {
             throw new MemberInvariantException(difference);
         }
 
-        State =
-            identity.IsOldCopy ? FormationState.OldCopy
-            : identity.Roster is not null ? FormationState.Formed
-            : bootstrap ? FormationState.Forming
-            : FormationState.NotFormed;
-        _met[identity.Member] = identity.Mark;
+        var hasFoundCluster = identity.FoundCluster != Guid.Empty;
+        State = identity switch
+        {
+            { IsOldCopy: true } => FormationState.OldCopy,
+            { Roster: not null } => hasFoundCluster ? FormationState.Duplicate : FormationState.Formed,
+            _ => bootstrap && !hasFoundCluster ? FormationState.Forming : FormationState.NotFormed,
+        };
         TryForm();
     }
 
@@ -143,11 +179,23 @@ public sealed class Formation
 
     public FormationState State { get; private set; }
 
-    /// <summary>The cluster that was found although this directory is new.</summary>
-    public Guid FoundCluster { get; private set; }
+    /// <inheritdoc cref="DirectoryIdentity.FoundCluster"/>
+    public Guid FoundCluster => Identity.FoundCluster;
+
+    /// <summary>Whether the member has no cluster and is still listening for an existing one.</summary>
+    public bool IsListening => _listens && Identity.Roster is null;
+
+    /// <summary>The configured members that are not known to be ready for a bootstrap.</summary>
+    public IEnumerable<MemberId> NotReady => _bootstrapper.NotReady;
+
+    /// <summary>The status of the member. The caller updates it before a handshake and before a start.</summary>
+    public LocalStatus Status { get; set; }
 
     /// <summary>The newest record that this start has flushed; 0 until <see cref="Opened"/>.</summary>
     public ulong FlushedRecord { get; set; }
+
+    private bool HasLeftCluster =>
+        State is FormationState.Removed or FormationState.Replaced or FormationState.Duplicate;
 
     public Hello HelloTo(MemberId peer, Incarnation? remembered = null) =>
         new(
@@ -158,7 +206,27 @@ public sealed class Formation
             remembered,
             Identity.IsOldCopy,
             IsDamaged: State == FormationState.Damaged
-        );
+        )
+        {
+            Origin = Identity.Origin,
+            FoundCluster = FoundCluster,
+            IsListening = IsListening,
+            HasLeader = Status.HasLeader,
+        };
+
+    /// <summary>Ends the discovery period, in which an empty directory listens for an existing cluster.</summary>
+    public void EndListening()
+    {
+        _listens = false;
+        TryForm();
+    }
+
+    /// <inheritdoc cref="Bootstrapper.OnDialFailed"/>
+    public void OnDialFailed(MemberId peer, bool isReachable)
+    {
+        _bootstrapper.OnDialFailed(peer, isReachable);
+        TryForm();
+    }
 
     /// <summary>What the directory is to hold, durably, before a new start over it is <see cref="Opened"/>.</summary>
     public DirectoryIdentity IdentityFor(Incarnation start) =>
@@ -166,6 +234,7 @@ public sealed class Formation
         {
             Started = true,
             Starts = [.. Identity.Starts.TakeLast(MaxStarts - 1), start],
+            Origin = Identity.Origin.UnixMs == 0 ? Identity.Origin with { UnixMs = Status.UnixMs } : Identity.Origin,
         };
 
     /// <summary>The new start is durable: from now on peers are greeted.</summary>
@@ -206,7 +275,10 @@ public sealed class Formation
                 member,
                 marks[member],
                 Roster.Formed(cluster, marks, voters)
-            )),
+            )
+            {
+                Origin = ClusterOrigin.Bootstrapped,
+            }),
         ];
     }
 
@@ -231,7 +303,10 @@ public sealed class Formation
             {
                 IsSecure = isSecure,
             }
-        );
+        )
+        {
+            Origin = ClusterOrigin.Bootstrapped,
+        };
     }
 
     /// <summary>
@@ -264,6 +339,16 @@ public sealed class Formation
     /// </summary>
     public Refusal? Take(Hello hello)
     {
+        // This comes first, because another cluster may list this address under any member number.
+        DiscoverOtherCluster(hello);
+        if (State == FormationState.Duplicate)
+        {
+            return new Refusal(
+                $"Member {Identity.Member} belongs to a duplicate cluster and has stopped.",
+                Passes: true
+            );
+        }
+
         if (hello.To.IsNone)
         {
             return new Refusal("Only asked who is there.", Passes: true);
@@ -301,7 +386,7 @@ public sealed class Formation
     /// <summary>A roster is ordered, and applied by some member: if it is newer, it is right.</summary>
     public void Follow(Roster roster)
     {
-        if (State is FormationState.Removed or FormationState.Replaced || roster.Version <= Identity.Roster!.Version)
+        if (HasLeftCluster || roster.Version <= Identity.Roster!.Version)
         {
             return;
         }
@@ -321,7 +406,7 @@ public sealed class Formation
     /// <summary>A peer must remember nothing of this directory that is not in it.</summary>
     private Refusal? JudgeSelf(Hello hello)
     {
-        if (State is FormationState.Removed or FormationState.Replaced)
+        if (HasLeftCluster)
         {
             return new Refusal($"Member {Identity.Member} does not belong to the cluster any more.", Passes: true);
         }
@@ -360,6 +445,7 @@ public sealed class Formation
         }
 
         return remembered.Boot <= Incarnation.FirstBoot(Identity.Id)
+            || remembered == Incarnation.Unknown
             || (starts.Count == MaxStarts && remembered.Boot < starts[0].Boot);
     }
 
@@ -399,28 +485,70 @@ public sealed class Formation
         return new Guid(id, bigEndian: true);
     }
 
+    /// <summary>Handles a handshake that reveals an existing cluster to which this directory does not belong.</summary>
+    private void DiscoverOtherCluster(Hello hello)
+    {
+        var requiresTls = _isSecure || Identity.Roster is { IsSecure: true };
+        if (hello.Roster is not { } theirs || (requiresTls && !hello.IsAuthenticated))
+        {
+            return;
+        }
+
+        if (Identity.Roster is not { } own)
+        {
+            if (_bootstrapper.IsFromExistingCluster(hello))
+            {
+                var hasLostData = theirs[Identity.Member.Value] is { IsAwaited: false };
+                Found(theirs.Cluster, hasLostData ? FormationState.Emptied : FormationState.NotFormed);
+            }
+
+            return;
+        }
+
+        // A handshake without a receiver comes from 'ordo cluster add'. A mistyped address must not stop a cluster.
+        if (State != FormationState.Formed || hello.To.IsNone)
+        {
+            return;
+        }
+
+        if (theirs.Cluster != own.Cluster)
+        {
+            if (_duplicates.IsDuplicate(Identity, Status, hello))
+            {
+                Found(theirs.Cluster, FormationState.Duplicate);
+            }
+        }
+        else if (hello.FoundCluster != Guid.Empty && own.Of(hello.Mark) is not null)
+        {
+            // The existing cluster may list only some of the members, so they pass the stop on to the others.
+            Found(hello.FoundCluster, FormationState.Duplicate);
+        }
+    }
+
+    private void Found(Guid cluster, FormationState state)
+    {
+        State = state;
+        if (cluster != FoundCluster)
+        {
+            Identity = Identity with { FoundCluster = cluster };
+        }
+    }
+
     private string? Learn(Hello hello)
     {
-        if (hello.Roster is not { } roster)
-        {
-            _met[hello.From] = hello.Mark;
-            TryForm();
-        }
-        else if (roster.Of(Identity.Mark) is not null)
+        if (hello.Roster is { } roster && roster.Of(Identity.Mark) is not null)
         {
             if (Differs(roster, _members) is { } difference)
             {
                 return difference;
             }
 
-            Adopt(roster);
+            Adopt(Identity with { Roster = roster, Origin = hello.Origin, FoundCluster = hello.FoundCluster });
         }
-        else
+        else if (!_bootstrapper.IsFromExistingCluster(hello))
         {
-            FoundCluster = roster.Cluster;
-            State = roster[Identity.Member.Value] is null or { IsAwaited: true }
-                ? FormationState.NotFormed
-                : FormationState.Emptied;
+            _bootstrapper.OnHandshake(hello);
+            TryForm();
         }
 
         return null;
@@ -454,6 +582,11 @@ public sealed class Formation
             );
         }
 
+        if (roster.IsNamed && hello.Roster is null && hello.FoundCluster == Guid.Empty)
+        {
+            return NotFormedYet(hello.From); // It gets the mark of its entry when it joins.
+        }
+
         if (seat.Mark != hello.Mark)
         {
             return new Refusal(
@@ -475,21 +608,15 @@ public sealed class Formation
 
     private void TryForm()
     {
-        var lowest = _members.Min(member => member.Value);
-        if (State == FormationState.Forming && Identity.Member.Value == lowest && _members.All(_met.ContainsKey))
+        if (State == FormationState.Forming && _bootstrapper.TryComplete(_listens) is { } identity)
         {
-            Adopt(
-                Roster.Formed(_newCluster, _members.ToDictionary(member => member, member => _met[member])) with
-                {
-                    IsSecure = _isSecure,
-                }
-            );
+            Adopt(identity);
         }
     }
 
-    private void Adopt(Roster roster)
+    private void Adopt(DirectoryIdentity identity)
     {
-        Identity = Identity with { Roster = roster };
-        State = FormationState.Formed;
+        Identity = identity;
+        State = identity.FoundCluster == Guid.Empty ? FormationState.Formed : FormationState.Duplicate;
     }
 }

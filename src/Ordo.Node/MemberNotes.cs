@@ -20,6 +20,9 @@ public readonly record struct Incarnation(ulong Boot, ulong Record)
 
     private const int LifeAt = 44; // Below it are the random bits, and a million starts.
 
+    /// <summary>Stands for a member that has run but whose starts are unknown. Real boot numbers are higher.</summary>
+    public static Incarnation Unknown => new(Boot: 1, Record: 0);
+
     /// <summary>
     /// Every boot number of a life is above this one, and so above those of the lives before (PROMISES 12).
     /// </summary>
@@ -64,11 +67,17 @@ public sealed record MemberNotes(AgeNote Age, FrozenDictionary<MemberId, Incarna
     /// <summary>
     /// The same without a member that ran over an old copy: what it told then is not in its newest directory.
     /// </summary>
+    /// <remarks>
+    /// The fact that the member has run is kept. Otherwise a named cluster would accept it with an empty directory.
+    /// </remarks>
     public MemberNotes Without(MemberId member) =>
-        Others.ContainsKey(member.Number)
+        Of(member).Boot > Incarnation.Unknown.Boot
             ? this with
             {
-                Others = Others.Where(other => other.Key != member.Number).ToFrozenDictionary(),
+                Others = new Dictionary<MemberId, Incarnation>(Others)
+                {
+                    [member.Number] = Incarnation.Unknown,
+                }.ToFrozenDictionary(),
             }
             : this;
 

@@ -63,6 +63,9 @@ internal sealed class OrdoServer : IAsyncDisposable
         }
     }
 
+    /// <summary>The member behind the ports, for tests.</summary>
+    internal MemberHost Host => _host;
+
     /// <summary>The services of the host, for tests.</summary>
     internal IServiceProvider Services => _ports.Services;
 

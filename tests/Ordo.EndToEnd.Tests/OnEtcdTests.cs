@@ -492,6 +492,20 @@ public sealed class OnEtcdTests
     }
 
     [Fact]
+    public async Task A_member_with_the_wrong_prefix_does_not_bootstrap_beside_its_running_peer()
+    {
+        await using var etcd = await EtcdServers.StartAsync();
+        await using var cluster = await ServedCluster.StartAsync(2, prepare: each => etcd.Order(each), started: 1);
+        cluster.Configure("etcd", new JsonObject { ["servers"] = etcd.Addresses, ["prefix"] = "mistyped/" });
+        cluster.StartMember(2);
+        await Until.TrueAsync("member 2 reports its peer", () =>
+            cluster.ErrorsOf(2).Any(line => line.Contains("member 1 already belongs to one", StringComparison.Ordinal))
+        );
+        Assert.False(await cluster.Member(2).IsReadyAsync());
+        Assert.Equal(1, (await cluster.Member(1).NextAsync("invoices")).First);
+    }
+
+    [Fact]
     public async Task No_etcd_and_no_cluster_in_it_are_said_to_operator_and_caller_until_that_is_mended()
     {
         await using var etcd = await EtcdServers.StartAsync();

@@ -21,6 +21,11 @@ internal interface IPeerHost
     /// <summary>Judges a peer's greeting: the reason to close, or null. It sees to the line that says so.</summary>
     string? Take(Hello hello);
 
+    /// <summary>Reports a connection attempt that ended without a handshake.</summary>
+    /// <param name="peer">The member that was dialed.</param>
+    /// <param name="isReachable">Whether something answered, for example with a TLS error or another version.</param>
+    void DialFailed(MemberId peer, bool isReachable);
+
     /// <summary>The connection dialed to a peer is open.</summary>
     void LinkUp(MemberId peer);
 

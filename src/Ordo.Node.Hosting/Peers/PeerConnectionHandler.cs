@@ -119,8 +119,9 @@ internal sealed partial class PeerConnectionHandler(
                 return null;
             }
 
+            var isAuthenticated = connection.Features.Get<ITlsConnectionFeature>() is not null;
             var (hello, refusal) =
-                host.RequiresTls && connection.Features.Get<ITlsConnectionFeature>() is null
+                host.RequiresTls && !isAuthenticated
                     ? (
                         null,
                         "The members of this cluster speak TLS only: set tls:authority, tls:certificate and tls:key."
@@ -134,7 +135,7 @@ internal sealed partial class PeerConnectionHandler(
             }
             else
             {
-                refusal = host.Take(hello);
+                refusal = host.Take(hello with { IsAuthenticated = isAuthenticated });
                 HelloCodec.Write(answer, host.HelloTo(hello.From), hello.Level); // Refused or not: members meet before their cluster is formed.
             }
 

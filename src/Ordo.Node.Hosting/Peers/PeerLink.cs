@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Microsoft.Extensions.Logging;
@@ -86,6 +87,10 @@ internal sealed partial class PeerLink : IAsyncDisposable
             catch (Exception failure) when (failure is SocketException or IOException or OperationCanceledException)
             {
                 Note(Describe(failure));
+                if (!_stop.IsCancellationRequested)
+                {
+                    _host.DialFailed(_peer, isReachable: failure.InnerException is AuthenticationException);
+                }
             }
 
             if (_greetedLevel < FeatureLevel.Known || _inClear)
@@ -139,6 +144,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
         {
             _inClear = !_host.RequiresTls;
             Note("it speaks no TLS.");
+            _host.DialFailed(_peer, isReachable: true);
             return null;
         }
 
@@ -171,10 +177,12 @@ internal sealed partial class PeerLink : IAsyncDisposable
         if (problem is not null)
         {
             Note(problem);
+            _host.DialFailed(_peer, isReachable: first.Length > 0);
             return false;
         }
 
-        return _host.Take(hello!) is null && hello!.From == _peer; // Why not is told there; a later life of the member gets its own connection.
+        hello = hello! with { IsAuthenticated = stream is SslStream };
+        return _host.Take(hello) is null && hello.From == _peer; // Why not is told there; a later life of the member gets its own connection.
     }
 
     /// <summary>Asks who is there, without taking part in anything.</summary>

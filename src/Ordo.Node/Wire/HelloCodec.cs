@@ -50,6 +50,10 @@ public static class HelloCodec
         {
             writer.Bool(hello.IsDamaged);
             writer.Text(hello.Program);
+            RosterCodec.WriteOrigin(writer, hello.Origin);
+            RosterCodec.WriteMark(writer, hello.FoundCluster);
+            writer.Bool(hello.IsListening);
+            writer.Bool(hello.HasLeader);
         }
 
         FrameCodec.End(writer, start);
@@ -109,7 +113,15 @@ public static class HelloCodec
 
         if (version >= VersionWithRepairs)
         {
-            hello = hello with { IsDamaged = reader.Bool(), Program = reader.Text() };
+            hello = hello with
+            {
+                IsDamaged = reader.Bool(),
+                Program = reader.Text(),
+                Origin = RosterCodec.ReadOrigin(ref reader),
+                FoundCluster = RosterCodec.ReadMark(ref reader),
+                IsListening = reader.Bool(),
+                HasLeader = reader.Bool(),
+            };
         }
 
         return kind == HelloKind && reader.IsComplete ? (hello, null) : (null, "The peer's greeting is malformed.");

@@ -23,6 +23,9 @@ public static class RosterCodec
         {
             start.Write(writer);
         }
+
+        WriteOrigin(writer, identity.Origin);
+        WriteMark(writer, identity.FoundCluster);
     }
 
     public static DirectoryIdentity? TryRead(ReadOnlySpan<byte> bytes)
@@ -37,8 +40,21 @@ public static class RosterCodec
             identity = identity with { IsOldCopy = reader.Bool(), Starts = ReadStarts(ref reader) };
         }
 
+        if (!reader.IsComplete)
+        {
+            identity = identity with { Origin = ReadOrigin(ref reader), FoundCluster = ReadMark(ref reader) };
+        }
+
         return reader.IsComplete ? identity : null;
     }
+
+    internal static void WriteOrigin(ByteWriter writer, ClusterOrigin origin)
+    {
+        writer.Signed(origin.UnixMs);
+        writer.Bool(origin.IsBootstrapped);
+    }
+
+    internal static ClusterOrigin ReadOrigin(ref ByteReader reader) => new(reader.Signed(), reader.Bool());
 
     /// <summary>
     /// The command of an entry that changes the members: the order reads its head, and members all of it.

@@ -81,6 +81,12 @@ internal sealed partial class EmbeddedMember(
 
         host.Start();
         _ = Exposure.OrderFirstAdminAsync(host, options.FirstAdmin);
+        if (options.Members.Count == 1)
+        {
+            // A single member waits only for its discovery period, so it can serve as soon as the host has started.
+            await Task.WhenAny(host.BootstrapDecided, host.Ended).WaitAsync(cancellationToken);
+        }
+
         // It waits for no leader and for no new cluster: programs that start one after the other would wait for each
         // other.
         if (host.FormationState == FormationState.Formed)

@@ -37,10 +37,12 @@ public sealed record OrdoMemberOptions : MemberSettings
     public string DataDirectory { get; set; } = "";
 
     /// <summary>
-    /// Whether a new directory may take part in forming a cluster (<c>bootstrap</c>, PROMISES 9); true by default.
+    /// Whether an empty data directory may bootstrap a new cluster (<c>bootstrap</c>). The default is true.
     /// </summary>
     /// <remarks>
-    /// False once the cluster is formed keeps a program whose directories were all lost from beginning anew.
+    /// Set it to false in production after the first start. A member that has lost its data directory does not
+    /// bootstrap while it can find its cluster. If that cluster is unreachable, or was this member alone, the member
+    /// starts a new cluster that issues the same numbers again.
     /// </remarks>
     public bool Bootstrap { get; set; } = true;
 

@@ -178,7 +178,7 @@ internal static class Settings
         Setting.Word(
             "bootstrap",
             ["true", "false"],
-            "Whether a new directory may take part in forming a cluster.",
+            "Whether an empty data directory may bootstrap a new cluster. Use it for the first start only.",
             o => o.Bootstrap ? "true" : "false",
             (o, value) => o.Bootstrap = bool.Parse(value)
         ),
@@ -188,6 +188,14 @@ internal static class Settings
             "Stands for a new cluster, so that a majority of its members can begin; the same for all.",
             o => o.ClusterName,
             (o, value) => o.ClusterName = value
+        ),
+        Setting.Milliseconds(
+            "cluster:discoveryMs",
+            0,
+            600_000,
+            "How long a member listens for an existing cluster before it bootstraps a new one.",
+            o => o.DiscoveryPeriod,
+            (o, value) => o.DiscoveryPeriod = value
         ),
         Order,
         EtcdServers,

@@ -174,7 +174,7 @@ internal static class CrashFaults
 
         if (
             stage.World.Profile.FormsByName
-            && !hosts.All(other => other == host || RemembersMore(other, host.Id, default))
+            && !hosts.All(other => other == host || RemembersMore(other, host.Id, Incarnation.Unknown))
         )
         {
             return null;

@@ -26,7 +26,10 @@ internal static class ServeCommand
             Description = "This member's data, instead of the directory in the file.",
             HelpName = "DIR",
         };
-        var bootstrap = new Option<bool>("--bootstrap") { Description = "Take part in forming a new cluster." };
+        var bootstrap = new Option<bool>("--bootstrap")
+        {
+            Description = "Create a new cluster. Use it for the first start only.",
+        };
         var insecure = new Option<bool>("--insecure")
         {
             Description = "Let a new cluster listen to others without TLS and an admin.",

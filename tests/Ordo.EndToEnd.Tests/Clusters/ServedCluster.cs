@@ -30,7 +30,7 @@ internal sealed class ServedCluster : IAsyncDisposable
         });
         var file = new Dictionary<string, object>
         {
-            ["cluster"] = new { members = entries },
+            ["cluster"] = new { members = entries, discoveryMs = 0 },
 
             // A member fails its requests when a flush takes twice this long, so allow for a busy machine.
             ["election"] = new { timeoutMaxMs = 1000 },

@@ -382,6 +382,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
             ["Ordo:election:timeoutMinMs"] = "1000",
             ["Ordo:election:timeoutMaxMs"] = "1500",
             ["Ordo:election:heartbeatMs"] = "10",
+            ["Ordo:cluster:discoveryMs"] = "0",
         };
         for (var place = 0; place < members; place++)
         {

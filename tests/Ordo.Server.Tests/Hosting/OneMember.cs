@@ -39,6 +39,7 @@ public sealed class OneMember : IAsyncLifetime
                 Members = [new MemberEntry(1, "127.0.0.1", 7410, 7412, "member-1")],
                 DataDirectory = _directory.Path,
                 Bootstrap = true,
+                DiscoveryPeriod = TimeSpan.Zero,
                 ElectionTimeoutMin = ElectionTimeoutMin,
                 ElectionTimeoutMax = ElectionTimeoutMax,
                 Heartbeat = TimeSpan.FromMilliseconds(10),

@@ -76,6 +76,7 @@ public sealed class MessageEventsTests
             Members = [new MemberEntry(1, "127.0.0.1", 7410, 7412, "member-1")],
             DataDirectory = "member-1",
             Bootstrap = true,
+            DiscoveryPeriod = TimeSpan.Zero,
         };
         await using var host = MemberHost.Open(
             MemberOpening.ToHostOptions(options),

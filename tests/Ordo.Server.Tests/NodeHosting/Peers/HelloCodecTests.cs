@@ -19,6 +19,19 @@ public sealed class HelloCodecTests
     public void A_greeting_tells_the_highest_level_that_the_member_knows() => Assert.Equal((Today, null), Sent(Today));
 
     [Fact]
+    public void A_handshake_carries_the_bootstrap_fields_but_cannot_claim_to_be_authenticated()
+    {
+        var hello = Today with
+        {
+            Origin = new ClusterOrigin(1_800_000_000_000, IsBootstrapped: true),
+            FoundCluster = Guid.NewGuid(),
+            IsListening = true,
+            HasLeader = true,
+        };
+        Assert.Equal((hello, null), Sent(hello with { IsAuthenticated = true }));
+    }
+
+    [Fact]
     public void That_a_directory_is_damaged_is_told_to_those_who_can_let_it_go()
     {
         var damaged = Today with { IsDamaged = true };

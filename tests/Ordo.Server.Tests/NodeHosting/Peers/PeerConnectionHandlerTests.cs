@@ -196,6 +196,8 @@ public sealed class PeerConnectionHandlerTests : IDisposable
             return null;
         }
 
+        public void DialFailed(MemberId peer, bool isReachable) { }
+
         public void LinkUp(MemberId peer) { }
 
         public void LinkDown(MemberId peer) => Down.Add(peer);

@@ -1,0 +1,335 @@
+using Ordo.Machine;
+
+namespace Ordo.Node.Tests;
+
+/// <summary>A bootstrap does not start a second cluster beside an existing one, or that cluster stops.</summary>
+public sealed class BootstrapTests
+{
+    private readonly BootstrapNetwork _network = new();
+
+    /// <summary>
+    /// The original members of a grown cluster lose their data and start with their original command lines, with or
+    /// without a partition. Handshakes, restarts and the ends of the discovery periods happen in random order.
+    /// </summary>
+    [Fact]
+    public void Members_that_lost_their_data_never_keep_a_second_cluster_running()
+    {
+        foreach (var seed in TestSeed.Range(fixedCount: 300, variableCount: 20))
+        {
+            var random = new SeededRandom(seed);
+            var network = new BootstrapNetwork { IsSecure = random.Chance(0.3) };
+            var original = 1 + random.Below(3);
+            var name = random.Chance(0.5) ? "orders" : "";
+            network.Grow(original, size: original + 2 + random.Below(3), name);
+
+            var addresses = Enumerable.Range(1, original).ToList();
+            var survivors = network.Running.Skip(original).ToList();
+            var wiped = addresses.ConvertAll(address => network.StartEmpty(address, addresses, name));
+            var hadQuorum = survivors.All(network.Serves);
+            var isPartitioned = random.Chance(0.6);
+            network.Isolated.UnionWith(isPartitioned ? addresses : []);
+
+            for (var step = 0; step < 100; step++)
+            {
+                TakeRandomStep(network, random);
+                Assert.True(
+                    isPartitioned || wiped.TrueForAll(machine => machine.Formation.Identity.Roster is null),
+                    $"Seed {seed}: a member bootstrapped although its cluster could reach it."
+                );
+            }
+
+            network.Isolated.Clear();
+            network.Settle();
+            Assert.False(wiped.Exists(network.Serves), $"Seed {seed}: the second cluster still serves.");
+            Assert.True(
+                survivors.TrueForAll(machine =>
+                    machine.State == FormationState.Formed && network.Serves(machine) == hadQuorum
+                ),
+                $"Seed {seed}: the existing cluster was disturbed."
+            );
+
+            network.Isolated.UnionWith(addresses);
+            wiped.ForEach(machine => network.Restart(machine));
+            network.Settle();
+            Assert.False(wiped.Exists(network.Serves), $"Seed {seed}: the second cluster serves after a restart.");
+        }
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("orders")]
+    public void A_new_cluster_starts_only_after_every_member_has_listened(string name)
+    {
+        int[] all = [1, 2, 3];
+        Array.ForEach(all, address => _network.StartEmpty(address, all, name));
+        _network.EndListening(_network[1]);
+        _network.EndListening(_network[2]);
+        _network.DialAll();
+        Assert.All(_network.Running, machine => Assert.Equal(FormationState.Forming, machine.State));
+
+        _network.Settle();
+        Assert.All(_network.Running, machine => Assert.True(_network.Serves(machine)));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("orders")]
+    public void A_cluster_that_lists_only_one_of_the_new_members_prevents_the_bootstrap(string name)
+    {
+        KeepOnly(_network.Grow(original: 1, size: 5), 3, 4, 5);
+        int[] all = [1, 2, 3];
+        Array.ForEach(all, address => _network.StartEmpty(address, all, name));
+        _network.Settle();
+        Assert.All(all, address => Assert.Null(_network[address].Formation.Identity.Roster));
+    }
+
+    [Fact]
+    public void A_cluster_that_lists_only_one_of_the_new_members_stops_all_of_them_later()
+    {
+        KeepOnly(_network.Grow(original: 1, size: 5), 3, 4, 5);
+        BootstrapInPartition([1, 2, 3]);
+        _network.Settle();
+        Assert.All(_network.Running.Take(3), machine => Assert.Equal(FormationState.Duplicate, machine.State));
+        Assert.True(_network.Serves(_network[4]));
+    }
+
+    [Fact]
+    public void A_cluster_that_lists_the_address_under_another_member_number_prevents_the_bootstrap()
+    {
+        _network.Grow(original: 3, size: 3);
+        var hello = _network.HelloOf(_network[1], new MemberId(2));
+        var empty = _network.StartEmpty(1, [1]);
+        _network.Receive(empty, hello);
+        _network.EndListening(empty);
+        Assert.Null(empty.Formation.Identity.Roster);
+    }
+
+    [Fact]
+    public void Members_that_are_meant_to_join_a_named_cluster_do_not_bootstrap_their_own()
+    {
+        _network.Grow(original: 1, size: 1, "orders");
+        _network.StartEmpty(2, [1, 2, 3], "orders");
+        _network.StartEmpty(3, [1, 2, 3], "orders");
+        _network.Settle();
+        Assert.All(_network.Running.Skip(1), machine => Assert.Equal(FormationState.NotFormed, machine.State));
+    }
+
+    [Fact]
+    public void A_named_cluster_stops_when_a_member_that_it_never_saw_belongs_to_an_older_cluster()
+    {
+        _network.Grow(original: 1, size: 3, "orders");
+        _network.Isolated.UnionWith([2, 3]);
+        _network.StartEmpty(2, [1, 2, 3], "orders");
+        _network.StartEmpty(3, [1, 2, 3], "orders");
+        _network.Settle();
+        Assert.True(_network.Serves(_network[2]));
+
+        _network.Isolated.Clear();
+        _network.Settle();
+        Assert.Equal(
+            [FormationState.Formed, FormationState.Duplicate, FormationState.Duplicate],
+            _network.Running.Select(machine => machine.State)
+        );
+    }
+
+    [Fact]
+    public void A_member_joins_its_named_cluster_late_without_waiting_but_not_after_losing_its_data()
+    {
+        _network.StartEmpty(1, [1, 2, 3], "orders");
+        _network.StartEmpty(2, [1, 2, 3], "orders");
+        _network.Settle();
+        _network.StartEmpty(3, [1, 2, 3], "orders");
+        _network.DialAll();
+        Assert.True(_network.Serves(_network[3]));
+
+        _network.DialAll();
+        _network.StartEmpty(3, [1, 2, 3], "orders");
+        _network.Settle();
+        Assert.Equal(FormationState.Emptied, _network[3].State);
+    }
+
+    [Fact]
+    public void A_named_cluster_waits_for_a_reachable_peer_whose_state_is_unknown()
+    {
+        _network.Grow(original: 3, size: 3, "orders");
+        var readsItsLog = _network.HelloOf(_network.Stop(3), new MemberId(1)) with { Remembered = null };
+        var first = _network.StartEmpty(1, [1, 2, 3], "orders");
+        var second = _network.StartEmpty(2, [1, 2, 3], "orders");
+        _network.EndListening(first);
+        _network.EndListening(second);
+        _network.Dial(second, new MemberId(1));
+        Assert.Equal(FormationState.Forming, first.State); // Member 3 has not been dialed yet.
+
+        _network.Receive(first, readsItsLog);
+        first.Formation.OnDialFailed(new MemberId(3), isReachable: true);
+        Assert.Equal(FormationState.Forming, first.State);
+
+        first.Formation.OnDialFailed(new MemberId(3), isReachable: false);
+        Assert.Equal(FormationState.Formed, first.State);
+    }
+
+    [Fact]
+    public void Stopped_members_of_a_named_cluster_cannot_return_by_emptying_their_directories_again()
+    {
+        _network.Grow(original: 3, size: 3, "orders");
+        BootstrapInPartition([1, 2], configured: [1, 2, 3], "orders");
+        _network.Settle();
+        Assert.All(_network.Running.Take(2), machine => Assert.Equal(FormationState.OldCopy, machine.State));
+
+        _network.StartEmpty(1, [1, 2, 3], "orders");
+        _network.StartEmpty(2, [1, 2, 3], "orders");
+        _network.Settle();
+        Assert.All(_network.Running.Take(2), machine => Assert.Equal(FormationState.Emptied, machine.State));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void A_replaced_member_joins_although_bootstrap_is_still_on(int original)
+    {
+        var roster = _network.Grow(original, size: 3, "orders");
+        var awaited = roster.With(new Seat(new MemberId(1, Life: 9), Guid.Empty, Votes: false));
+        var empty = _network.StartEmpty(1, Enumerable.Range(1, original), "orders");
+        _network[2].Formation.Follow(awaited);
+        _network.Settle();
+        Assert.Equal(FormationState.NotFormed, empty.State);
+
+        _network[2].Formation.Follow(awaited.With(awaited[1]! with { Mark = empty.Formation.Identity.Mark }));
+        _network.Settle();
+        Assert.Equal(FormationState.Formed, _network.Restart(empty).State);
+        Assert.Equal(_network[2].Formation.Identity.Origin, empty.Formation.Identity.Origin);
+    }
+
+    [Fact]
+    public void A_single_stale_member_of_an_older_cluster_does_not_stop_a_larger_one()
+    {
+        _network.Grow(original: 4, size: 4);
+        BootstrapInPartition([1, 2, 3]);
+        _network.Settle();
+        Assert.All(_network.Running.Take(3), machine => Assert.True(_network.Serves(machine)));
+    }
+
+    [Fact]
+    public void A_misplaced_directory_stops_neither_cluster()
+    {
+        _network.Grow(original: 3, size: 3);
+        var older = _network.Running;
+        _network.Grow(original: 3, size: 3);
+        var newer = _network.Running;
+
+        _network.Restart(older[2]);
+        _network.Settle();
+        Assert.True(_network.Serves(newer[0]));
+
+        _network.Restart(older[0]);
+        _network.Restart(older[1]);
+        _network.Restart(newer[2]);
+        _network.Settle();
+        Assert.All(older.Concat(newer), machine => Assert.Equal(FormationState.Formed, machine.State));
+    }
+
+    [Fact]
+    public void A_cluster_that_has_run_for_a_day_is_not_stopped()
+    {
+        _network.Grow(original: 1, size: 3);
+        BootstrapInPartition([1]);
+        _network.UnixMs += (long)TimeSpan.FromHours(24).TotalMilliseconds;
+        _network.Settle();
+        Assert.All(_network.Running, machine => Assert.Equal(FormationState.Formed, machine.State));
+    }
+
+    [Fact]
+    public void A_restored_cluster_and_its_predecessor_do_not_stop_each_other()
+    {
+        _network.Grow(original: 3, size: 3);
+        var first = new MemberId(1);
+        var own = new Seat(first, Guid.NewGuid());
+        var roster = new Roster(Guid.NewGuid(), [own], Version: 1)
+            .With(new Seat(new MemberId(2), Guid.Empty, Votes: false))
+            .With(new Seat(new MemberId(3), Guid.Empty, Votes: false));
+        _network.Start(
+            new BootstrapNetwork.Machine(1, BootstrapNetwork.Ids([1, 2, 3]), bootstrap: true),
+            new DirectoryIdentity(first, own.Mark, roster)
+        );
+        _network.Settle();
+        Assert.All(_network.Running, machine => Assert.True(_network.Serves(machine)));
+    }
+
+    [Fact]
+    public void An_attempt_to_add_a_member_of_a_newer_cluster_does_not_stop_it()
+    {
+        _network.Grow(original: 1, size: 1);
+        var newer = BootstrapInPartition([2]);
+        _network.Receive(newer, _network.HelloOf(_network[1], MemberId.None));
+        Assert.Equal(FormationState.Formed, newer.State);
+    }
+
+    [Fact]
+    public void An_unauthenticated_peer_neither_prevents_nor_stops_a_secured_cluster()
+    {
+        var network = new BootstrapNetwork { IsSecure = true };
+        network.Grow(original: 1, size: 3);
+        var authentic = network.HelloOf(network[2], new MemberId(1));
+        var forged = authentic with { IsAuthenticated = false, IsSecure = true };
+        network.Stop(2);
+        network.Stop(3);
+
+        var member = network.StartEmpty(1, [1, 4]);
+        network.StartEmpty(4, [1, 4]);
+        network.Receive(member, forged);
+        network.Settle();
+        network.Receive(member, forged);
+        var stoppedPeer = network.HelloOf(network[4], new MemberId(1)) with { FoundCluster = Guid.NewGuid() };
+        network.Receive(member, stoppedPeer with { IsAuthenticated = false });
+        Assert.True(network.Serves(member));
+
+        network.Receive(member, authentic);
+        Assert.Equal(FormationState.Duplicate, member.State);
+    }
+
+    private static void TakeRandomStep(BootstrapNetwork network, SeededRandom random)
+    {
+        var machine = network.Running[random.Below(network.Running.Count)];
+        if (random.Chance(0.05))
+        {
+            network.Restart(machine);
+        }
+        else if (random.Chance(0.3))
+        {
+            // The discovery period is long enough for every reachable member that lists the address to dial it.
+            foreach (var other in network.Running)
+            {
+                other.Peers.FindAll(peer => peer.Value == machine.Address).ForEach(peer => network.Dial(other, peer));
+            }
+
+            network.EndListening(machine);
+        }
+        else if (machine.Peers is { Count: > 0 } peers)
+        {
+            network.Dial(machine, peers[random.Below(peers.Count)]);
+        }
+    }
+
+    /// <summary>Removes all other members from the cluster, and stops them.</summary>
+    private void KeepOnly(Roster roster, params int[] kept)
+    {
+        foreach (var removed in _network.Running.Select(machine => machine.Address).Except(kept))
+        {
+            roster = roster.Without(removed);
+            _network.Stop(removed);
+        }
+
+        Array.ForEach(kept, address => _network[address].Formation.Follow(roster));
+    }
+
+    /// <summary>Bootstraps a cluster behind a partition, and heals the partition. Returns the first member.</summary>
+    private BootstrapNetwork.Machine BootstrapInPartition(int[] addresses, int[]? configured = null, string name = "")
+    {
+        _network.Isolated.UnionWith(addresses);
+        Array.ForEach(addresses, address => _network.StartEmpty(address, configured ?? addresses, name));
+        _network.Settle();
+        Assert.True(_network.Serves(_network[addresses[0]]));
+        _network.Isolated.Clear();
+        return _network[addresses[0]];
+    }
+}
