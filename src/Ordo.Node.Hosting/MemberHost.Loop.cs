@@ -84,6 +84,7 @@ public sealed partial class MemberHost
                 _directory.Disk,
                 PostQuietly,
                 Fail,
+                FindServingPeerAsync,
                 _log
             )
         );
@@ -189,6 +190,7 @@ public sealed partial class MemberHost
     {
         lock (_formationLock)
         {
+            UpdateStatus();
             var identity = _formation.IdentityFor(recovered.Start);
             try
             {
