@@ -115,6 +115,24 @@ internal sealed partial class PeerLink : IAsyncDisposable
         return socket;
     }
 
+    /// <summary>Connects, and reports an impossible address as an <see cref="IOException"/>.</summary>
+    private static async Task ConnectAsync(Socket socket, DnsEndPoint address, CancellationToken cancellation)
+    {
+        if (IPAddress.TryParse(address.Host, out var ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any)))
+        {
+            throw new IOException($"{address.Host} is a wildcard address, which cannot be connected to.");
+        }
+
+        try
+        {
+            await socket.ConnectAsync(address, cancellation);
+        }
+        catch (ArgumentException failure)
+        {
+            throw new IOException("that is not a valid host name.", failure);
+        }
+    }
+
     /// <summary>
     /// Connects and exchanges greetings. Null when the peer or this member has a reason not to go on.
     /// </summary>
@@ -124,7 +142,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
         _greetedLevel = FeatureLevel.Known;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
         limit.CancelAfter(DialTimeout);
-        await socket.ConnectAsync(Address, limit.Token);
+        await ConnectAsync(socket, Address, limit.Token);
         var inClear = _inClear && !_host.RequiresTls;
         _inClear = false;
         Stream stream = new NetworkStream(socket);
@@ -186,16 +204,11 @@ internal sealed partial class PeerLink : IAsyncDisposable
         MemberCertificates? certificates
     )
     {
-        if (IPAddress.TryParse(address.Host, out var ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any)))
-        {
-            return (null, $"{address.Host} is a wildcard address, which cannot be connected to.");
-        }
-
         try
         {
             using var socket = NewSocket();
             using var limit = new CancellationTokenSource(DialTimeout);
-            await socket.ConnectAsync(address, limit.Token);
+            await ConnectAsync(socket, address, limit.Token);
             await using Stream bare = new NetworkStream(socket);
             await using var stream = certificates is null
                 ? bare
@@ -206,10 +219,6 @@ internal sealed partial class PeerLink : IAsyncDisposable
         catch (AuthenticationException)
         {
             return (null, "it speaks no TLS.");
-        }
-        catch (ArgumentException)
-        {
-            return (null, "that is not a valid host name.");
         }
         catch (Exception failure) when (failure is SocketException or IOException or OperationCanceledException)
         {

@@ -46,6 +46,23 @@ public sealed class PeerLinkTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("0.0.0.0")]
+    [InlineData("::")]
+    public async Task An_impossible_address_does_not_end_the_attempts_to_connect(string host)
+    {
+        _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        _listener.Listen();
+        var port = ((IPEndPoint)_listener.LocalEndPoint!).Port;
+        DnsEndPoint[] addresses = [new(host, port), new("127.0.0.1", port)];
+
+        await using var link = new PeerLink(Peer, addresses, _host, NullLogger.Instance, TimeProvider.System);
+
+        using var accepted = await _listener
+            .AcceptAsync()
+            .WaitAsync(Until.Limit, TestContext.Current.CancellationToken);
+    }
+
     public void Dispose() => _listener.Dispose();
 
     /// <summary>
