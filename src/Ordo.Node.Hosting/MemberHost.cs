@@ -116,10 +116,12 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
 
     /// <summary>Opens a member's directory for a host that shows one line when that fails.</summary>
     /// <exception cref="MemberStartException">The directory cannot be used, and why.</exception>
-    public static MemberHost Open(MemberHostOptions options, ILoggerFactory loggers) =>
-        Open(options, () =>
-            new MemberHost(options, loggers, PosixDisk.CreateDirectory(options.DataDirectory), TimeProvider.System)
-        );
+    public static MemberHost Open(MemberHostOptions options, ILoggerFactory loggers) => Open(options, () =>
+        {
+            var disk = PosixDisk.CreateDirectory(options.DataDirectory);
+            OwnerOnly.RestrictDataFiles(options.DataDirectory);
+            return new MemberHost(options, loggers, disk, TimeProvider.System);
+        });
 
     /// <summary>The same over any disk, such as one in memory; its directory is only a name.</summary>
     /// <param name="clock">

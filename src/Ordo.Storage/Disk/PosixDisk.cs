@@ -21,10 +21,12 @@ public sealed class PosixDisk : IDisk
     public long FreeBytes => new DriveInfo(_directory).AvailableFreeSpace;
 
     /// <summary>Names a directory and, when it is missing, creates it durably with the directories above it.</summary>
-    public static PosixDisk CreateDirectory(string directory)
+    /// <param name="directory">The path of the directory.</param>
+    /// <param name="ownerOnly">Whether a new directory gets mode 700. Its parents always get the default mode.</param>
+    public static PosixDisk CreateDirectory(string directory, bool ownerOnly = true)
     {
         var disk = new PosixDisk(directory);
-        CreateDurably(disk._directory);
+        CreateDurably(Path.TrimEndingDirectorySeparator(disk._directory), ownerOnly);
         return disk;
     }
 
@@ -40,14 +42,8 @@ public sealed class PosixDisk : IDisk
     /// <summary>Creates a file that only its owner can read and write. On Windows it inherits its ACL.</summary>
     public IDiskFile Create(string name)
     {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
-        // File.OpenHandle cannot set the mode, and changing it afterward would let another user open the file first.
-        AsIOException(PathOf(name), path => new FileStream(path, options)).Dispose();
+        // File.OpenHandle cannot set the mode of a new file.
+        AsIOException(PathOf(name), static path => OwnerOnly.CreateFile(path)).Dispose();
         return Open(name);
     }
 
@@ -73,7 +69,7 @@ public sealed class PosixDisk : IDisk
     public void SetAside(string name, string folder)
     {
         var target = Path.Combine(_directory, folder);
-        CreateDurably(target);
+        CreateDurably(target, ownerOnly: true);
         AsIOException(PathOf(name), path =>
         {
             File.Move(path, Path.Combine(target, name));
@@ -103,7 +99,7 @@ public sealed class PosixDisk : IDisk
 
     public override string ToString() => _directory;
 
-    private static void CreateDurably(string directory)
+    private static void CreateDurably(string directory, bool ownerOnly)
     {
         if (Directory.Exists(directory))
         {
@@ -113,10 +109,10 @@ public sealed class PosixDisk : IDisk
         var parent = Path.GetDirectoryName(directory);
         if (parent is not null)
         {
-            CreateDurably(parent);
+            CreateDurably(parent, ownerOnly: false);
         }
 
-        AsIOException(directory, static path => Directory.CreateDirectory(path));
+        AsIOException(directory, path => ownerOnly ? OwnerOnly.CreateDirectory(path) : Directory.CreateDirectory(path));
         if (parent is not null)
         {
             FlushDirectory(parent);

@@ -3,6 +3,7 @@ using System.Globalization;
 using Ordo.Api;
 using Ordo.CommandLine;
 using Ordo.Node;
+using Ordo.Storage;
 
 namespace Ordo.Commands;
 
@@ -166,14 +167,8 @@ internal static class BackupCommand
     private static async Task WriteAsync(IReadOnlyList<ApiServer> servers, string file, CancellationToken stop)
     {
         var partial = file + ".partial";
-        Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.ReadWrite };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite; // All that the cluster knows is in it.
-        }
-
-        await using var output = new FileStream(partial, options); // Nobody else can write it meanwhile.
+        OwnerOnly.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);
+        await using var output = OwnerOnly.CreateFile(partial, overwrite: true); // Nobody else can write it meanwhile.
         try
         {
             await LoadAsync(servers, output, stop);

@@ -1,4 +1,5 @@
 using Ordo.CommandLine;
+using Ordo.Storage;
 
 namespace Ordo.Local;
 
@@ -31,7 +32,7 @@ internal sealed class TemporaryDirectory : IDisposable
             }
 
             var path = System.IO.Path.Combine(full, $"ordo-{Guid.NewGuid().ToString("N")[..8]}");
-            Directory.CreateDirectory(path);
+            OwnerOnly.CreateDirectory(path);
             return new TemporaryDirectory(path);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

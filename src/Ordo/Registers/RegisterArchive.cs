@@ -77,7 +77,7 @@ internal sealed class RegisterArchive(ApiClient client, IReadOnlyList<ApiServer>
         var partial = $"{file}.{Guid.NewGuid():N}.partial";
         try
         {
-            await using var output = new FileStream(partial, FileMode.CreateNew, FileAccess.ReadWrite);
+            await using var output = OwnerOnly.CreateFile(partial);
             var query = period is null ? "" : $"?period={Uri.EscapeDataString(period)}";
             var position = await RegisterFile.WriteAsync(servers, sequence, query, output, stop)
                 ?? throw new CommandException(ApiClient.NoMember);

@@ -33,7 +33,7 @@ internal sealed class Inbox
         var inbox = new Inbox(options);
         if (options.Fsync)
         {
-            PosixDisk.CreateDirectory(inbox.Directory);
+            PosixDisk.CreateDirectory(inbox.Directory, ownerOnly: false);
         }
         else
         {

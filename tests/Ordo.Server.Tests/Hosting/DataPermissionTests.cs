@@ -2,6 +2,9 @@ namespace Ordo.Server.Tests.Hosting;
 
 public sealed class DataPermissionTests
 {
+    private const UnixFileMode ReadWrite = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const UnixFileMode WorldReadable = ReadWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+
     [Fact]
     public async Task Only_the_owner_can_access_the_files_of_a_member()
     {
@@ -20,7 +23,38 @@ public sealed class DataPermissionTests
         Assert.NotEmpty(files);
         foreach (var file in files)
         {
-            Assert.Equal((file, UnixFileMode.UserRead | UnixFileMode.UserWrite), (file, File.GetUnixFileMode(file)));
+            Assert.Equal((file, ReadWrite), (file, File.GetUnixFileMode(file)));
+        }
+
+        Assert.Equal(ReadWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(cluster.Members[0].Data));
+    }
+
+    [Fact]
+    public async Task A_member_restricts_its_existing_files_at_start_and_leaves_other_files_alone()
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            Assert.Skip("Windows has no Unix file modes.");
+            return;
+        }
+
+        await using var cluster = new Cluster(1);
+        await cluster.StartAsync(1);
+        await cluster.Api(1).PostAsync("/v1/sequences/a/next");
+        await cluster.StopAsync(1);
+        var notes = Path.Combine(cluster.Members[0].Data, "notes.txt");
+        File.WriteAllText(notes, "");
+        foreach (var file in Directory.GetFiles(cluster.Members[0].Data))
+        {
+            File.SetUnixFileMode(file, WorldReadable);
+        }
+
+        await cluster.StartAsync(1);
+        await cluster.StopAsync(1);
+
+        foreach (var file in Directory.GetFiles(cluster.Members[0].Data))
+        {
+            Assert.Equal((file, file == notes ? WorldReadable : ReadWrite), (file, File.GetUnixFileMode(file)));
         }
     }
 }
