@@ -10,7 +10,7 @@ internal static class RegisterJson
     /// <summary>The first line of a table with commas (RFC 4180).</summary>
     public const string Columns = "number,period,id,date,time,key,voided,reason\n";
 
-    private static readonly char[] Quotes = [',', '"', '\n', '\r'];
+    private static readonly char[] Quotes = [',', ';', '\t', '"', '\n', '\r'];
 
     public static void Write(Utf8JsonWriter writer, RegisterView register)
     {

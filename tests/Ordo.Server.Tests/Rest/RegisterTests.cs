@@ -91,6 +91,21 @@ public sealed class RegisterTests(OneMember member) : IClassFixture<OneMember>
         Assert.Equal(text, State.SpreadsheetText.Unescape(cells[5]));
     }
 
+    [Theory]
+    [InlineData("x;=1+1", "x;'=1+1")]
+    [InlineData("x; @A1;-1", "x;' @A1;'-1")]
+    [InlineData("x;\"=1", "x;'\"=1")]
+    [InlineData("x\t+1", "x\t'+1")]
+    [InlineData("x\n=1", "x\n'=1")]
+    [InlineData("\t=1", "'\t'=1")]
+    [InlineData("x;'y", "x;''y")]
+    [InlineData("a-b; it's 1+1;", "a-b; it's 1+1;")]
+    public void A_formula_is_escaped_wherever_another_separator_would_start_a_cell(string text, string escaped)
+    {
+        Assert.Equal(escaped, State.SpreadsheetText.Escape(text));
+        Assert.Equal(text, State.SpreadsheetText.Unescape(escaped));
+    }
+
     [Fact]
     public async Task A_register_can_be_read_after_its_periods_skipped_to_very_large_numbers()
     {
