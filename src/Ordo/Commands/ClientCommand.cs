@@ -39,7 +39,7 @@ internal static class ClientCommand
                 parsed.ServersOf(servers),
                 parsed.GetRequiredValue(sequence),
                 parsed.GetValue(json),
-                Console.In,
+                StandardInput.Reader,
                 Console.Out
             )
         );

@@ -43,7 +43,7 @@ internal static class RemovalVerb
     private static void Confirm(string what, string name)
     {
         Console.Error.Write($"This removes {what} for good. Type its name once more: ");
-        if (Console.In.ReadLine()?.Trim() != name)
+        if (StandardInput.Reader.ReadLine()?.Trim() != name)
         {
             throw new CommandException($"That is not '{name}': nothing was removed.");
         }

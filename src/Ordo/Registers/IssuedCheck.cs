@@ -30,17 +30,17 @@ internal sealed class IssuedCheck
     public int Older { get; private set; }
 
     /// <summary>Reads the first column of the user's table; a head line has no digit.</summary>
+    /// <remarks>The table may be derived from an export of the register, so its escaping is undone.</remarks>
     /// <exception cref="CommandException">It cannot be read.</exception>
     public void ReadIssued(string file)
     {
         try
         {
-            // Unlike Console.In, a StreamReader recognizes the byte order mark that spreadsheets write.
-            using var text = new StreamReader(file == "-" ? Console.OpenStandardInput() : File.OpenRead(file));
+            using var text = file == "-" ? StandardInput.Reader : new StreamReader(file);
             foreach (
                 var number in RegisterFile
                     .Lines(text, Separators)
-                    .Select(fields => fields[0])
+                    .Select(fields => SpreadsheetText.Unescape(fields[0]))
                     .Where(number => number.Any(char.IsAsciiDigit))
             )
             {

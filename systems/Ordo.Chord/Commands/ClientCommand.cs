@@ -23,7 +23,7 @@ internal static class ClientCommand
             async (parsed, _) =>
             {
                 using var stop = new StopSignals();
-                using var session = new ClientSession(Console.In, Console.Out);
+                using var session = new ClientSession(StandardInput.Reader, Console.Out);
                 await session.RunAsync(parsed.GetValue(address)?.ToString(), stop.Token);
                 return 0;
             }

@@ -155,6 +155,6 @@ internal static class FilesCommand
         ServerVerb.CreateClient(
             "Sends commands to one server: create, delete, read, append, sleep, exit.",
             "ordo classic files client localhost 2002",
-            (server, output, _) => FilesClient.RunAsync(server, Console.In, output)
+            (server, output, _) => FilesClient.RunAsync(server, StandardInput.Reader, output)
         );
 }

@@ -83,7 +83,7 @@ internal static class RaftCommand
             async (parsed, _) =>
             {
                 using var stop = new StopSignals();
-                using var client = new RaftClient(Console.In, parsed.InvocationConfiguration.Output);
+                using var client = new RaftClient(StandardInput.Reader, parsed.InvocationConfiguration.Output);
                 await client.RunAsync(stop.Token);
                 return 0;
             }

@@ -182,7 +182,7 @@ internal static class SequencerCommand
             {
                 var address = parsed.GetValue(sequencer)
                     ?? new HostAndPort($"{SequencerConfig.Default.Host}", SequencerConfig.Default.SequencerPort);
-                await SequencerClient.RunAsync(address, Console.In, parsed.InvocationConfiguration.Output);
+                await SequencerClient.RunAsync(address, StandardInput.Reader, parsed.InvocationConfiguration.Output);
                 return 0;
             }
         );

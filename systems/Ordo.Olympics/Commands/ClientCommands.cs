@@ -300,7 +300,8 @@ internal static class ClientCommands
     private static async Task<string> AskAsync(ParseResult parsed, string question, CancellationToken stop)
     {
         await SayAsync(parsed, question);
-        return (await Task.Run(Console.In.ReadLine, stop).WaitAsync(stop))?.Trim() ?? throw new EndOfStreamException();
+        return (await Task.Run(StandardInput.Reader.ReadLine, stop).WaitAsync(stop))?.Trim()
+            ?? throw new EndOfStreamException();
     }
 
     private static Task SayAsync(ParseResult parsed, string line) =>

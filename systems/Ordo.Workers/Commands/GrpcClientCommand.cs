@@ -24,7 +24,7 @@ internal static class GrpcClientCommand
                 using var stop = new StopSignals();
                 using var session = new GrpcSession(
                     parsed.GetRequiredValue(server),
-                    Console.In,
+                    StandardInput.Reader,
                     Console.Out,
                     ErrorLine.Tell
                 );

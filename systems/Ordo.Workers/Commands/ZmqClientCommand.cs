@@ -38,7 +38,14 @@ internal static class ZmqClientCommand
             Console.Out,
             isTerminal: !Console.IsInputRedirected && !Console.IsOutputRedirected
         );
-        using var client = new ClientHost(inputs, outputs, Console.In, console, ErrorLine.Tell, TimeProvider.System);
+        using var client = new ClientHost(
+            inputs,
+            outputs,
+            StandardInput.Reader,
+            console,
+            ErrorLine.Tell,
+            TimeProvider.System
+        );
         using var stop = new StopSignals(client.Stop);
         client.Run();
         if (client.IsStopped)
