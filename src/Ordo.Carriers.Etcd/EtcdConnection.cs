@@ -5,6 +5,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
 using Ordo.Node;
+using Ordo.Shared;
 
 namespace Ordo.Carriers.Etcd;
 
@@ -20,6 +21,7 @@ internal sealed partial class EtcdConnection : IDisposable
     private readonly ILogger _log;
     private readonly CancellationToken _stop;
     private readonly GrpcChannel[] _channels;
+    private readonly X509Certificate2? _certificate;
     private Stay _stay;
     private Metadata? _headers;
     private Outage? _outage;
@@ -30,6 +32,8 @@ internal sealed partial class EtcdConnection : IDisposable
         (_options, _log, _stop) = (options, log, stop);
         try
         {
+            _certificate =
+                options.Certificate.Length > 0 ? PemCertificate.Load(options.Certificate, options.Key) : null;
             _channels =
             [
                 .. options.Servers.Select(server =>
@@ -38,7 +42,10 @@ internal sealed partial class EtcdConnection : IDisposable
                         new GrpcChannelOptions
                         {
                             MaxReceiveMessageSize = null,
-                            HttpClient = new HttpClient(Handler(options)) { Timeout = Timeout.InfiniteTimeSpan },
+                            HttpClient = new HttpClient(Handler(options, _certificate))
+                            {
+                                Timeout = Timeout.InfiniteTimeSpan,
+                            },
                             DisposeHttpClient = true,
                         }
                     )
@@ -150,7 +157,11 @@ internal sealed partial class EtcdConnection : IDisposable
         return status;
     }
 
-    public void Dispose() => Array.ForEach(_channels, channel => channel.Dispose());
+    public void Dispose()
+    {
+        Array.ForEach(_channels, channel => channel.Dispose());
+        _certificate?.Dispose();
+    }
 
     private async Task GoIfLeadsAsync(Stay from, int server)
     {
@@ -267,7 +278,7 @@ internal sealed partial class EtcdConnection : IDisposable
         return headers;
     }
 
-    private static SocketsHttpHandler Handler(EtcdOptions options)
+    private static SocketsHttpHandler Handler(EtcdOptions options, X509Certificate2? certificate)
     {
         var tls = new SslClientAuthenticationOptions();
         if (options.Authority.Length > 0)
@@ -281,9 +292,9 @@ internal sealed partial class EtcdConnection : IDisposable
             tls.CertificateChainPolicy = policy;
         }
 
-        if (options.Certificate.Length > 0)
+        if (certificate is not null)
         {
-            tls.ClientCertificates = [X509Certificate2.CreateFromPemFile(options.Certificate, options.Key)];
+            tls.ClientCertificates = [certificate];
         }
 
         return new SocketsHttpHandler

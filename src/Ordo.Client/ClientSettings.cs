@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Ordo.Client.Connections;
+using Ordo.Shared;
 
 namespace Ordo.Client;
 
@@ -84,7 +85,7 @@ internal sealed record ClientSettings(
             Token = options.Token,
             Certificate = string.IsNullOrEmpty(options.Certificate)
                 ? null
-                : X509Certificate2.CreateFromPemFile(options.Certificate, options.CertificateKey),
+                : PemCertificate.Load(options.Certificate, options.CertificateKey),
         };
     }
 
@@ -94,7 +95,7 @@ internal sealed record ClientSettings(
         {
             using var certificate = string.IsNullOrEmpty(options.Certificate)
                 ? null
-                : X509Certificate2.CreateFromPemFile(options.Certificate, options.CertificateKey);
+                : PemCertificate.Load(options.Certificate, options.CertificateKey);
             return [];
         }
         catch (Exception failure)

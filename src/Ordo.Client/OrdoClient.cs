@@ -134,6 +134,7 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
         var sessions = await Lanes.CloseAsync().ConfigureAwait(false);
         await Calls.EndSessionsAsync([.. sessions, Writes.Session]).ConfigureAwait(false);
         await Links.DisposeAsync().ConfigureAwait(false);
+        _settings.Certificate?.Dispose();
         _closing.Dispose();
     }
 
@@ -151,6 +152,7 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
         _closing.Cancel();
         Lanes.Close();
         Links.Close();
+        _settings.Certificate?.Dispose();
         _closing.Dispose();
     }
 

@@ -5,32 +5,41 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
 using Ordo.Node.Hosting;
 using Ordo.Server.Options;
+using Ordo.Shared;
 
 namespace Ordo.Server;
 
 /// <summary>The certificates of a member, read at the start, and again when their files have changed.</summary>
 internal sealed partial class ServerCertificate
 {
+    /// <summary>The pause after a failed reload. Without it, every handshake would parse the files again.</summary>
+    internal static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+
     private readonly TlsFiles _files;
     private readonly ILogger _log;
+    private readonly TimeProvider _time;
     private readonly Lock _lock = new();
     private string _loadedVersion;
     private string? _failedVersion;
+    private long _failedAt;
     private MemberCertificates _current;
 
-    private ServerCertificate(TlsFiles files, ILogger log, DateTimeOffset now)
+    private ServerCertificate(TlsFiles files, ILogger log, TimeProvider time)
     {
-        (_files, _log) = (files, log);
-        _current = Read(files, now);
-        _loadedVersion = ChangeOf(files);
+        (_files, _log, _time) = (files, log, time);
+
+        // The version comes first, so that a change during the read causes a reload.
+        _loadedVersion = VersionOf(files);
+        _current = Read(files, time.GetUtcNow());
     }
 
     /// <summary>Whether members speak TLS to each other.</summary>
     public bool HasAuthority => _files.Authority.Length > 0;
 
     /// <summary>
-    /// The certificates for a new connection. If changed files cannot be loaded, the old certificates stay in use, the
-    /// error is logged once, and every new connection tries again, because the cause may be temporary.
+    /// The certificates for a new connection. If changed files cannot be loaded, the old certificates stay in use and
+    /// the error is logged once. The cause may be temporary, so the reload is repeated after
+    /// <see cref="RetryInterval"/>, or as soon as the files change again.
     /// </summary>
     public MemberCertificates Current
     {
@@ -38,30 +47,11 @@ internal sealed partial class ServerCertificate
         {
             lock (_lock)
             {
-                var version = ""; // Stays empty if the files cannot even be examined.
-                try
+                var version = VersionOf(_files);
+                var failedRecently = version == _failedVersion && _time.GetElapsedTime(_failedAt) < RetryInterval;
+                if (version != _loadedVersion && !failedRecently)
                 {
-                    version = ChangeOf(_files);
-                    if (version != _loadedVersion)
-                    {
-                        _current = Read(_files, DateTimeOffset.UtcNow);
-                        (_loadedVersion, _failedVersion) = (version, null);
-                        LogRenewed(_files.Certificate);
-                    }
-                }
-                catch (Exception failure)
-                    when (failure
-                            is ServerStartException
-                                or IOException
-                                or UnauthorizedAccessException
-                                or CryptographicException
-                    )
-                {
-                    if (version != _failedVersion)
-                    {
-                        _failedVersion = version;
-                        LogNotRenewed(failure.Message);
-                    }
+                    Reload(version);
                 }
 
                 return _current;
@@ -70,58 +60,104 @@ internal sealed partial class ServerCertificate
     }
 
     /// <summary>Reads and checks the files; null when there are none, which is no TLS.</summary>
-    public static ServerCertificate? Load(TlsFiles files, ILoggerFactory loggers) =>
+    public static ServerCertificate? Load(TlsFiles files, ILoggerFactory loggers, TimeProvider? time = null) =>
         files.Certificate.Length == 0
             ? null
-            : new(files, loggers.CreateLogger<ServerCertificate>(), DateTimeOffset.UtcNow);
+            : new(files, loggers.CreateLogger<ServerCertificate>(), time ?? TimeProvider.System);
 
     /// <summary>For Kestrel, which asks for each connection.</summary>
     /// <param name="ofMembers">Whether only members may connect.</param>
     public TlsHandshakeCallbackOptions ToOptions(bool ofMembers = false) =>
         new() { OnConnection = _ => ValueTask.FromResult(Current.ForServer(fromMember: ofMembers)) };
 
+    private void Reload(string version)
+    {
+        try
+        {
+            // Handshakes in progress may still use the old certificate, so it is left to the garbage collector.
+            _current = Read(_files, _time.GetUtcNow());
+            (_loadedVersion, _failedVersion) = (version, null);
+            LogRenewed(_files.Certificate);
+        }
+        catch (Exception failure) when (failure is ServerStartException or CryptographicException)
+        {
+            if (version != _failedVersion)
+            {
+                LogNotRenewed(failure.Message);
+            }
+
+            (_failedVersion, _failedAt) = (version, _time.GetTimestamp());
+        }
+    }
+
     private static MemberCertificates Read(TlsFiles files, DateTimeOffset now)
     {
         var certificates = Read(Settings.TlsCertificate, files.Certificate);
         var key = Read(Settings.TlsKey, files.Key);
-        var chain = CertificatesOf(Settings.TlsCertificate, files.Certificate, certificates);
-        ExpectSupportedKeyType(chain[0], files);
+        X509Certificate2Collection chain = [];
+        X509Certificate2Collection authority = [];
         X509Certificate2? own = null;
-        var fault = key.Contains("ENCRYPTED", StringComparison.Ordinal)
-            ? "no private key without a password"
-            : $"no private key in PEM that belongs to {Settings.TlsCertificate.Key}, '{files.Certificate}'";
-        Parse(Settings.TlsKey, files.Key, fault, () => own = X509Certificate2.CreateFromPem(certificates, key));
-        chain.RemoveAt(0);
-        ExpectValid(own!, files, now);
-        return new MemberCertificates(
-            SslStreamCertificateContext.Create(own!, chain, offline: true),
-            files.Authority.Length == 0
-                ? []
-                : CertificatesOf(Settings.TlsAuthority, files.Authority, Read(Settings.TlsAuthority, files.Authority))
-        );
+        try
+        {
+            Import(chain, Settings.TlsCertificate, files.Certificate, certificates);
+            using var leaf = chain[0];
+            chain.RemoveAt(0);
+            ExpectSupportedKeyType(leaf, files);
+            var fault = key.Contains("ENCRYPTED", StringComparison.Ordinal)
+                ? "no private key without a password"
+                : $"no private key in PEM that belongs to {Settings.TlsCertificate.Key}, '{files.Certificate}'";
+            Parse(Settings.TlsKey, files.Key, fault, () => own = PemCertificate.Parse(certificates, key));
+            ExpectValid(leaf, files, now);
+            if (files.Authority.Length > 0)
+            {
+                Import(authority, Settings.TlsAuthority, files.Authority, Read(Settings.TlsAuthority, files.Authority));
+            }
+
+            return new MemberCertificates(SslStreamCertificateContext.Create(own!, chain, offline: true), authority);
+        }
+        catch
+        {
+            own?.Dispose();
+            foreach (var certificate in chain.Concat(authority))
+            {
+                certificate.Dispose();
+            }
+
+            throw;
+        }
     }
 
-    private static X509Certificate2Collection CertificatesOf(Setting setting, string path, string pem)
+    private static void Import(X509Certificate2Collection into, Setting setting, string path, string pem)
     {
-        var certificates = new X509Certificate2Collection();
-        Parse(setting, path, "no certificate in PEM", () => certificates.ImportFromPem(pem));
-        return certificates.Count > 0 ? certificates : throw Wrong(setting, path, "it holds no certificate in PEM.");
+        Parse(setting, path, "no certificate in PEM", () => into.ImportFromPem(pem));
+        if (into.Count == 0)
+        {
+            throw Wrong(setting, path, "it holds no certificate in PEM.");
+        }
     }
 
-    /// <summary>
-    /// When the files were written, where links lead to them: a secret that is mounted changes by its link.
-    /// </summary>
-    private static string ChangeOf(TlsFiles files) =>
-        string.Join(
-            ' ',
-            new[] { files.Certificate, files.Key, files.Authority }
-                .Where(path => path.Length > 0)
-                .Select(path =>
-                    File.GetLastWriteTimeUtc(
-                        File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path
-                    ).Ticks
-                )
-        );
+    /// <summary>Returns a text that changes whenever one of the files does.</summary>
+    private static string VersionOf(TlsFiles files) =>
+        $"{WriteTimeOf(files.Certificate)} {WriteTimeOf(files.Key)} {WriteTimeOf(files.Authority)}";
+
+    /// <summary>Follows links, because a mounted secret changes by its link. Returns 0 for no file.</summary>
+    private static long WriteTimeOf(string path)
+    {
+        if (path.Length == 0)
+        {
+            return 0;
+        }
+
+        try
+        {
+            var target = File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path;
+            return File.GetLastWriteTimeUtc(target).Ticks;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return 0; // Reading the file reports the cause.
+        }
+    }
 
     /// <summary>.NET cannot use Ed25519 or Ed448 keys for TLS, and reports them as if the key did not match.</summary>
     private static void ExpectSupportedKeyType(X509Certificate2 leaf, TlsFiles files)

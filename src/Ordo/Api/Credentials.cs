@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Shared;
 
 namespace Ordo.Api;
 
@@ -14,10 +15,14 @@ internal static class Credentials
     private const string CertificateVariable = "ORDO_CERTIFICATE";
     private const string KeyVariable = "ORDO_CERTIFICATE_KEY";
 
+    private static readonly Lazy<X509Certificate2?> Certificate = new(LoadCertificate);
+
     public static string? Token => Environment.GetEnvironmentVariable(TokenVariable)?.Trim();
 
     /// <exception cref="CommandException">There is no certificate with its key where the environment says.</exception>
-    public static X509Certificate2Collection? Certificates()
+    public static X509Certificate2Collection? Certificates() => Certificate.Value is { } loaded ? [loaded] : null;
+
+    private static X509Certificate2? LoadCertificate()
     {
         if (Environment.GetEnvironmentVariable(CertificateVariable) is not { Length: > 0 } path)
         {
@@ -26,7 +31,11 @@ internal static class Credentials
 
         try
         {
-            return [X509Certificate2.CreateFromPemFile(path, Environment.GetEnvironmentVariable(KeyVariable))];
+            var certificate = PemCertificate.Load(path, Environment.GetEnvironmentVariable(KeyVariable));
+
+            // Windows keeps the private key in a file until the certificate is disposed.
+            AppDomain.CurrentDomain.ProcessExit += (_, _) => certificate.Dispose();
+            return certificate;
         }
         catch (Exception failure)
             when (failure is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)

@@ -5,6 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Ordo.Protocol.V1;
 using Ordo.Server.Options;
 
@@ -155,17 +156,20 @@ public sealed class TlsTests : IDisposable
     }
 
     [Fact]
-    public void A_failed_reload_is_retried_without_another_change_of_the_files()
+    public void A_failed_reload_is_retried_after_a_pause_without_another_change_of_the_files()
     {
         var now = DateTimeOffset.UtcNow;
         using var old = Own(now.AddDays(-1), now.AddDays(1));
         using var renewed = Own(now.AddDays(-1), now.AddDays(10));
         var files = Files(old.ExportCertificatePem(), _key.ExportPkcs8PrivateKeyPem());
-        var loaded = ServerCertificate.Load(files, NullLoggerFactory.Instance)!;
+        var time = new FakeTimeProvider(now);
+        var loaded = ServerCertificate.Load(files, NullLoggerFactory.Instance, time)!;
 
         Replace("not readable yet");
         Assert.True(loaded.Current.Expires < now.AddDays(2));
         Replace(renewed.ExportCertificatePem());
+        Assert.True(loaded.Current.Expires < now.AddDays(2));
+        time.Advance(ServerCertificate.RetryInterval);
         Assert.True(loaded.Current.Expires > now.AddDays(2));
 
         void Replace(string content)
