@@ -7,6 +7,7 @@ using System.Net.Sockets;
 using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Commands;
+using Ordo.Hosting;
 
 namespace Ordo;
 
@@ -51,6 +52,7 @@ internal static class OrdoProgram
             return Fail(UsageLine(parsed), CommandException.Usage);
         }
 
+        WarnAboutEnvironment(args);
         try
         {
             // Verbs that run for long handle signals themselves; the others end by the signal.
@@ -70,6 +72,21 @@ internal static class OrdoProgram
             when (failure is IOException or UnauthorizedAccessException or SocketException or OrdoException)
         {
             return Fail(failure.Message, CommandException.Failed);
+        }
+    }
+
+    private static void WarnAboutEnvironment(string[] args)
+    {
+        // The parent of a child process has warned already, and shell completion must stay silent.
+        if (args is not [var command, ..] || command.StartsWith('[') || args.Contains(ParentPipe.Word))
+        {
+            return;
+        }
+
+        var variables = Environment.GetEnvironmentVariables().Keys.Cast<string>();
+        foreach (var warning in EnvironmentCheck.Warnings(variables, runsMembers: command is "serve" or "up"))
+        {
+            ErrorLine.Tell(warning);
         }
     }
 
