@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
 using Ordo.State;
@@ -10,7 +11,7 @@ internal static class RegisterJson
     /// <summary>The first line of a table with commas (RFC 4180).</summary>
     public const string Columns = "number,period,id,date,time,key,voided,reason\n";
 
-    private static readonly char[] Quotes = [',', ';', '\t', '"', '\n', '\r'];
+    private static readonly SearchValues<char> Quotes = SearchValues.Create(",;\t\"\n\r");
 
     public static void Write(Utf8JsonWriter writer, RegisterView register)
     {
@@ -80,5 +81,5 @@ internal static class RegisterJson
     private static string? Time(long unixMs) => unixMs == 0 ? null : UnixTime.ToText(unixMs);
 
     private static string Cell(string text) =>
-        text.IndexOfAny(Quotes) < 0 ? text : $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+        !text.ContainsAny(Quotes) ? text : $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 }

@@ -70,7 +70,7 @@ public static class OwnerOnly
             try
             {
                 var mode = File.GetUnixFileMode(file);
-                if ((mode & ~OwnerBits) != 0)
+                if ((mode & ~OwnerBits) != UnixFileMode.None)
                 {
                     File.SetUnixFileMode(file, mode & OwnerBits);
                 }

@@ -58,9 +58,8 @@ public sealed class PeerLinkTests : IDisposable
 
         await using var link = new PeerLink(Peer, addresses, _host, NullLogger.Instance, TimeProvider.System);
 
-        using var accepted = await _listener
-            .AcceptAsync()
-            .WaitAsync(Until.Limit, TestContext.Current.CancellationToken);
+        var cancellation = TestContext.Current.CancellationToken;
+        using var accepted = await _listener.AcceptAsync(cancellation).AsTask().WaitAsync(Until.Limit, cancellation);
     }
 
     public void Dispose() => _listener.Dispose();
