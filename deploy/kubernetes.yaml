@@ -14,6 +14,8 @@ data:
         ]
       },
       "listen": "*",
+      // The names by which HTTP clients reach the members. Add others, such as ordo.NAMESPACE or an ingress.
+      "http": { "allowedHosts": "ordo, ordo-members, *.svc, *.svc.cluster.local" },
       // For a network where you trust everybody. docs/SECURITY.md has TLS and users; then probes need `scheme: HTTPS`.
       "insecure": true
     }

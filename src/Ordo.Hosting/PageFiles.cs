@@ -42,7 +42,7 @@ public static class PageFiles
             headers.CacheControl = "no-cache";
             headers.ContentSecurityPolicy = policy;
             headers.XContentTypeOptions = "nosniff";
-            headers["Referrer-Policy"] = "no-referrer";
+            headers["Referrer-Policy"] = "same-origin"; // Without TLS, only Referer shows that a GET is the page's own.
             return Results.Bytes(bytes, type, entityTag: tag).ExecuteAsync(context);
         };
     }

@@ -3,12 +3,14 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 using Ordo.CommandLine;
+using Ordo.Shared;
 
 namespace Ordo.Hosting;
 
@@ -20,6 +22,7 @@ public sealed class PortException(string message) : CommandException(message);
 /// </summary>
 /// <remarks>
 /// They count connections and hold back whoever does not read; what a handler throws unforeseen is on standard error.
+/// Every HTTP request passes <see cref="BrowserPolicy"/> first.
 /// </remarks>
 public sealed class ServerPorts : IAsyncDisposable
 {
@@ -28,6 +31,10 @@ public sealed class ServerPorts : IAsyncDisposable
     private const int LowestFree = 10_000;
     private const int HighestFree = 32_000;
     private const int MaxTries = 200;
+
+    // These are also the environment variables for a member's settings of the same meaning.
+    private const string AllowedHostsVariable = "ORDO_HTTP__ALLOWEDHOSTS";
+    private const string AllowedOriginsVariable = "ORDO_HTTP__ALLOWEDORIGINS";
 
     private const int MaxStreamsPerConnection = 1000; // A client waits with one more.
 
@@ -53,7 +60,7 @@ public sealed class ServerPorts : IAsyncDisposable
     public ServerPorts(int maxConnections = 10_000, TimeSpan? closeTimeout = null)
     {
         _closeTimeout = closeTimeout ?? TimeSpan.FromSeconds(1);
-        _builder.Services.AddSingleton<IHostLifetime, NoLifetime>().AddRoutingCore();
+        _builder.Services.AddSingleton<IHostLifetime, NoLifetime>().AddRoutingCore().AddCors();
         _builder
             .Logging.AddSimpleConsole(console => console.SingleLine = true)
             .SetMinimumLevel(LogLevel.Error)
@@ -70,6 +77,15 @@ public sealed class ServerPorts : IAsyncDisposable
 
     /// <summary>Cancelled when the ports begin to close: streams without an end are to end then.</summary>
     public CancellationToken Stopping => _stopping.Token;
+
+    /// <summary>The DNS name by which clients reach the ports, if it is not the name of this machine.</summary>
+    public string? HostName { get; init; }
+
+    /// <summary>Returns whether an origin is a server of the same system, whose pages may call this one.</summary>
+    public Func<Uri, bool> IsPeerOrigin { get; init; } = _ => false;
+
+    /// <summary>Returns whether a GET request has a side effect. By default none has.</summary>
+    public Func<HttpRequest, bool> GetChangesState { get; init; } = _ => false;
 
     /// <summary>The number of the first port of HTTP or gRPC once it listens.</summary>
     public int Port => new Uri(_app!.Urls.First()).Port;
@@ -187,6 +203,7 @@ public sealed class ServerPorts : IAsyncDisposable
     public async Task StartAsync(CancellationToken cancellation = default)
     {
         _app = _builder.Build();
+        UseBrowserPolicy(_app);
         _maps.ForEach(map => map(_app));
         try
         {
@@ -219,6 +236,47 @@ public sealed class ServerPorts : IAsyncDisposable
         await (_app?.DisposeAsync() ?? ValueTask.CompletedTask);
         _stopping.Dispose();
     }
+
+    private void UseBrowserPolicy(WebApplication app)
+    {
+        var hosts = BrowserPolicy.SplitList(Environment.GetEnvironmentVariable(AllowedHostsVariable));
+        var origins = BrowserPolicy.SplitList(Environment.GetEnvironmentVariable(AllowedOriginsVariable));
+        var policy = new BrowserPolicy(
+            (HostName is null ? hosts : [HostName, .. hosts]).Where(BrowserPolicy.IsHostEntry),
+            origins.Where(BrowserPolicy.IsOriginEntry),
+            $"the server's environment variable {AllowedHostsVariable}",
+            $"the server's environment variable {AllowedOriginsVariable}"
+        );
+        app.Use(next =>
+            context =>
+                Check(policy, context.Request) is { } rejection
+                    ? Results.Text(rejection.Message, statusCode: StatusCodes.Status403Forbidden).ExecuteAsync(context)
+                    : next(context)
+        );
+        policy.UseCors(app);
+    }
+
+    private BrowserRejection? Check(BrowserPolicy policy, HttpRequest request)
+    {
+        if (policy.CheckHost(request) is { } unknownHost)
+        {
+            return unknownHost;
+        }
+
+        if (policy.CheckOrigin(request, GetChangesState) is not { } crossOrigin)
+        {
+            return null;
+        }
+
+        // The start page contains no data, and other sites may link to it.
+        var isStartPage = HttpMethods.IsGet(request.Method) && request.Path == "/" && !IsUpgrade(request);
+        var isFromPeer =
+            Uri.TryCreate(request.Headers.Origin, UriKind.Absolute, out var origin) && IsPeerOrigin(origin);
+        return isStartPage || isFromPeer ? null : crossOrigin;
+    }
+
+    /// <summary>A WebSocket connection starts as a GET request, and browsers allow it across origins.</summary>
+    private static bool IsUpgrade(HttpRequest request) => request.Headers.Upgrade.Count > 0;
 
     private void Listen(IPEndPoint address, string? shown, Action<ListenOptions> configure)
     {

@@ -56,6 +56,7 @@ internal sealed class MemberPorts(
         builder.Services.AddSingleton(loggers);
         builder.Services.AddSingleton<IHostLifetime, NoLifetime>();
         builder.Services.AddRoutingCore();
+        BrowserGuard.Add(builder.Services);
         builder.Services.AddOpenApi("v1", Describe.Document);
         builder
             .WebHost.UseKestrelCore()
@@ -140,7 +141,9 @@ internal sealed class MemberPorts(
     {
         var face = new MemberFace(host, options.Deadline, options.MaxBodyBytes);
         SlowReaders.Limit(web, TimeProvider.System);
+        OptionsRequests.Use(web);
         HeadRequests.UseRouting(web);
+        BrowserGuard.Use(web, options);
         new AccessGate(host, options.FirstAdmin, options.Deadline).Use(web);
         UnansweredErrors.Use(web);
         DeclaredParameters.Use(web);

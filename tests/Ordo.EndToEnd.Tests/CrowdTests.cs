@@ -46,7 +46,7 @@ public sealed class CrowdTests
             using var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
             await client.ConnectAsync("127.0.0.1", cluster.Member(1).Port, TestContext.Current.CancellationToken);
             var request =
-                $"{(turn % 2 == 0 ? "PUT /v1/sequences/a" : "POST /v1/sequences/a/next")} HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 20\r\nExpect: 100-continue\r\n\r\n";
+                $"{(turn % 2 == 0 ? "PUT /v1/sequences/a" : "POST /v1/sequences/a/next")} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 20\r\nExpect: 100-continue\r\n\r\n";
             await client.SendAsync(Encoding.ASCII.GetBytes(request), TestContext.Current.CancellationToken);
             Assert.NotEqual(0, await client.ReceiveAsync(new byte[100], TestContext.Current.CancellationToken)); // The body is asked for: the member waits for it now.
             client.LingerState = new LingerOption(enable: turn % 4 < 2, seconds: 0); // Half of them with a reset.
@@ -66,7 +66,7 @@ public sealed class CrowdTests
         {
             await client.ConnectAsync("127.0.0.1", port, TestContext.Current.CancellationToken);
             await client.SendAsync(
-                "GET /health/live HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray(),
+                "GET /health/live HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray(),
                 TestContext.Current.CancellationToken
             );
         }

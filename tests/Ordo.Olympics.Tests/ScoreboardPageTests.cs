@@ -98,6 +98,19 @@ public sealed class ScoreboardPageTests(Chromium chromium, OneCommand games)
         Assert.Equal(403, (int)answer.StatusCode);
     }
 
+    [Theory]
+    [InlineData("Sec-Fetch-Site", "cross-site")]
+    [InlineData("User-Agent", "Mozilla/5.0 (like Gecko)")]
+    [InlineData("Host", "elsewhere.example")]
+    public async Task A_foreign_page_cannot_set_a_score_with_a_GET_request(string header, string value)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        http.DefaultRequestHeaders.Add(header, value);
+        var url = new Uri($"http://{games.FrontEnd(0)}/setScore/Luge/1/2/{RunningGames.Secret}");
+        using var response = await http.GetAsync(url, TestContext.Current.CancellationToken);
+        Assert.Equal(403, (int)response.StatusCode);
+    }
+
     private async Task<(IPage Page, Complaints Complaints)> OpenAsync(string path)
     {
         var page = await chromium.NewPageAsync();

@@ -80,6 +80,26 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// </summary>
     public int MaxConnections { get; set; } = 10_000;
 
+    /// <summary>
+    /// The additional host names by which HTTP clients may reach the API port (<c>http:allowedHosts</c>), separated by
+    /// commas. <c>*.example.com</c> allows all subdomains, and <c>*</c> allows every name. The default is empty.
+    /// </summary>
+    /// <remarks>
+    /// Other names are rejected with status 403, which prevents DNS rebinding. IP addresses, <c>localhost</c>, the name
+    /// of the machine and the addresses in <see cref="Members"/> are always allowed. The check does not apply to gRPC
+    /// calls or to a port with TLS.
+    /// </remarks>
+    public string AllowedHosts { get; set; } = "";
+
+    /// <summary>
+    /// The origins of web pages that may call the API port (<c>http:allowedOrigins</c>), separated by commas, such as
+    /// <c>https://app.example.com</c>. <c>*</c> allows every page. The default is empty.
+    /// </summary>
+    /// <remarks>
+    /// These origins get CORS headers. Every other cross-origin request is rejected with status 403.
+    /// </remarks>
+    public string AllowedOrigins { get; set; } = "";
+
     internal TlsFiles Tls { get; set; } = new("", "", "");
 
     /// <summary>What those files hold; null without TLS, and until the member starts.</summary>
@@ -98,6 +118,9 @@ public sealed record OrdoMemberOptions : MemberSettings
     internal string Order { get; set; } = "members";
 
     internal EtcdOptions Etcd { get; set; } = new([]);
+
+    /// <summary>Whether an etcd on another machine may be reached without TLS although credentials are set.</summary>
+    internal bool EtcdInsecure { get; set; }
 
     internal LogLevel LogLevel { get; set; } = LogLevel.Warning;
 

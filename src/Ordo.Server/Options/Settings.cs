@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
+using Ordo.Shared;
 
 namespace Ordo.Server.Options;
 
@@ -33,6 +34,28 @@ internal static class Settings
         o => o.Listen,
         (o, value) => o.Listen = value
     );
+
+    public static readonly Setting AllowedHosts = Setting.Text(
+        "http:allowedHosts",
+        "host names without a port, *.domain or *, separated by commas",
+        "The additional names by which HTTP clients may reach the API port.",
+        o => o.AllowedHosts,
+        (o, value) => o.AllowedHosts = value
+    ) with
+    {
+        IsAllowed = value => BrowserPolicy.SplitList(value).All(BrowserPolicy.IsHostEntry),
+    };
+
+    public static readonly Setting AllowedOrigins = Setting.Text(
+        "http:allowedOrigins",
+        "origins such as https://app.example.com (no path, no default port) or *, separated by commas",
+        "The origins of web pages that may call the API port.",
+        o => o.AllowedOrigins,
+        (o, value) => o.AllowedOrigins = value
+    ) with
+    {
+        IsAllowed = value => BrowserPolicy.SplitList(value).All(BrowserPolicy.IsOriginEntry),
+    };
 
     public static readonly Setting TlsCertificate = Setting.Text(
         "tls:certificate",
@@ -136,6 +159,14 @@ internal static class Settings
         IsAllowed = value => value.Length == 0 || value.IndexOf(':', StringComparison.Ordinal) > 0,
     };
 
+    private static readonly Setting EtcdInsecure = Setting.Word(
+        "etcd:insecure",
+        ["true", "false"],
+        "Whether an etcd on another machine may be reached without TLS although credentials are set.",
+        o => o.EtcdInsecure ? "true" : "false",
+        (o, value) => o.EtcdInsecure = bool.Parse(value)
+    );
+
     private static readonly Setting ElectionTimeoutMin = Setting.Milliseconds(
         "election:timeoutMinMs",
         20,
@@ -223,7 +254,10 @@ internal static class Settings
             o => o.Etcd.Key,
             (o, value) => o.Etcd = o.Etcd with { Key = value }
         ),
+        EtcdInsecure,
         Listen,
+        AllowedHosts,
+        AllowedOrigins,
         ElectionTimeoutMin,
         ElectionTimeoutMax,
         Heartbeat,
@@ -390,6 +424,7 @@ internal static class Settings
                 : wrong(Order.Key, options.Order, $"etcd, as {EtcdServers.Key} is set");
         }
 
+        CheckEtcdUsesTls(options, wrong);
         if (options.Tls is ({ Length: > 0 }, "", _) or ("", { Length: > 0 }, _) or ("", "", { Length: > 0 }))
         {
             var (missing, given) =
@@ -397,6 +432,25 @@ internal static class Settings
                     ? (TlsKey, TlsCertificate)
                     : (TlsCertificate, options.Tls.Key.Length > 0 ? TlsKey : TlsAuthority);
             throw wrong(missing.Key, null, $"{missing.Allowed}, as {given.Key} is set");
+        }
+    }
+
+    /// <summary>
+    /// Without TLS, the password would cross the network in clear text, and certificates would silently be ignored.
+    /// </summary>
+    private static void CheckEtcdUsesTls(OrdoMemberOptions options, Wrong wrong)
+    {
+        var etcd = options.Etcd;
+        var hasCredentials = etcd.User.Length > 0 || etcd.Authority.Length > 0 || etcd.Certificate.Length > 0;
+        var leavesMachineInClear = etcd.Servers.Any(server => UrlOf(server) is { Scheme: "http", IsLoopback: false });
+        if (hasCredentials && leavesMachineInClear && !options.EtcdInsecure)
+        {
+            throw wrong(
+                EtcdServers.Key,
+                EtcdServers.Of(options),
+                $"only https://host:port, because {EtcdUser.Key} or a certificate for etcd is set. To send the "
+                    + $"password and all data in clear text, set {EtcdInsecure.Key} to true"
+            );
         }
     }
 
@@ -420,11 +474,12 @@ internal static class Settings
         );
 
     private static bool IsServer(string server) =>
-        Uri.TryCreate(
-            server.Contains("://", StringComparison.Ordinal) ? server : $"http://{server}",
-            UriKind.Absolute,
-            out var url
-        )
-        && url is { Scheme: "http" or "https", PathAndQuery: "/" }
+        UrlOf(server) is { Scheme: "http" or "https", PathAndQuery: "/" } url
         && server.EndsWith($":{url.Port}", StringComparison.Ordinal);
+
+    private static Uri? UrlOf(string server)
+    {
+        var text = server.Contains("://", StringComparison.Ordinal) ? server : $"http://{server}";
+        return Uri.TryCreate(text, UriKind.Absolute, out var url) ? url : null;
+    }
 }

@@ -16,6 +16,7 @@ internal static class StatusPage
     public static void Map(IEndpointRouteBuilder routes)
     {
         Map(routes, "/", "status.html", "text/html; charset=utf-8");
+        Map(routes, "/api.js", "api.js", "text/javascript; charset=utf-8");
         Map(routes, "/status.js", "status.js", "text/javascript; charset=utf-8");
         Map(routes, "/charts.js", "charts.js", "text/javascript; charset=utf-8");
         Map(routes, "/registers", "registers.html", "text/html; charset=utf-8");
@@ -24,10 +25,17 @@ internal static class StatusPage
         Map(routes, "/favicon.svg", "favicon.svg", "image/svg+xml");
     }
 
+    /// <summary>Returns whether routing has matched one of the static files of the pages.</summary>
+    public static bool IsPageFile(HttpContext context) =>
+        context.GetEndpoint()?.Metadata.GetMetadata<PageFile>() is not null;
+
     private static void Map(IEndpointRouteBuilder routes, string path, string file, string contentType)
     {
         var asset = new Lazy<Asset>(() => Load(file));
-        routes.MapGet(path, context => SendAsync(context, asset.Value, contentType)).IsOpen();
+        routes
+            .MapGet(path, context => SendAsync(context, asset.Value, contentType))
+            .IsOpen()
+            .WithMetadata(new PageFile());
     }
 
     private static Asset Load(string file)
@@ -41,6 +49,13 @@ internal static class StatusPage
 
     private static async Task SendAsync(HttpContext context, Asset asset, string contentType)
     {
+        // Routing ignores a trailing slash, but the relative addresses in the page would not resolve below it.
+        if (context.Request.Path.Value is ['/', .. var name, '/'])
+        {
+            context.Response.Redirect($"../{name}{context.Request.QueryString}");
+            return;
+        }
+
         var headers = context.Response.Headers;
         headers.ETag = asset.Tag;
         headers.CacheControl = "no-cache";
@@ -56,6 +71,8 @@ internal static class StatusPage
         context.Response.ContentLength = asset.Bytes.Length;
         await context.Response.BodyWriter.WriteAsync(asset.Bytes);
     }
+
+    private sealed class PageFile;
 
     private sealed record Asset(byte[] Bytes, string Tag);
 }

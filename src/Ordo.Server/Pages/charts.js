@@ -1,5 +1,7 @@
 // Draws the last hour as this member saw it: small charts of SVG that say in words what they show, too.
 
+import { load, needsToken, onToken } from './api.js';
+
 const leastShown = 30; // Samples, so that a member that has just started does not fill the width with one of them.
 const byId = id => document.getElementById(id);
 const number = new Intl.NumberFormat('en', { maximumSignificantDigits: 3, notation: 'compact' });
@@ -106,17 +108,17 @@ const point = ({ target, clientX }) => {
 
 const refresh = async () => {
   try {
-    const answer = await fetch('/status.json', { signal: AbortSignal.timeout(3000) });
-    if (answer.ok) {
-      draw(await answer.json());
+    if (!needsToken()) {
+      draw(await load('status.json', { signal: AbortSignal.timeout(3000) }));
     }
   } catch {
-    // The line at the top of the page says that the member does not answer.
+    // The line at the top of the page shows the error.
   }
 };
 
 byId('hour').addEventListener('pointermove', point);
 byId('hour').addEventListener('pointerleave', point);
 document.addEventListener('visibilitychange', () => document.hidden || refresh());
+onToken(refresh);
 setInterval(() => document.hidden || refresh(), 10_000);
 refresh();

@@ -1,26 +1,12 @@
 // Shows what became of the numbers of a sequence. What is shown stands in the address, so that it can be sent to somebody.
 
+import { load, onToken, request } from './api.js';
+
 const pageRows = 100;
 const byId = id => document.getElementById(id);
 const asked = new URLSearchParams(location.search);
 const [name, number] = [asked.get('name'), asked.get('number')];
-const path = `/v1/sequences/${encodeURIComponent(name)}`;
-
-const request = (url, type = 'application/json') => {
-  const token = sessionStorage.getItem('token');
-  return fetch(url, { headers: { Accept: type, ...(token && { Authorization: `Bearer ${token}` }) } });
-};
-
-/** The JSON of an answer; a refusal is told in its own words. */
-const load = async url => {
-  const answer = await request(url);
-  const json = await answer.json();
-  byId('token').hidden = answer.status !== 401;
-  if (!answer.ok) {
-    throw new Error(json.detail);
-  }
-  return json;
-};
+const path = `v1/sequences/${encodeURIComponent(name)}`;
 
 const cell = text => {
   const td = document.createElement('td');
@@ -50,7 +36,7 @@ const showPeriod = async period => {
 };
 
 const show = async () => {
-  const { sequences } = await load('/v1/sequences');
+  const { sequences } = await load('v1/sequences');
   byId('names').replaceChildren(...sequences.map(each => new Option(each.name)));
   if (!name) {
     return;
@@ -71,7 +57,7 @@ const show = async () => {
 };
 
 const download = async () => {
-  const answer = await request(`${path}/register`, 'text/csv');
+  const answer = await request(`${path}/register`, { type: 'text/csv' });
   if (!answer.ok) {
     return run(); // Which says why.
   }
@@ -94,9 +80,5 @@ const run = async () => {
 };
 
 byId('csv').addEventListener('click', download);
-byId('token').addEventListener('submit', event => {
-  event.preventDefault();
-  sessionStorage.setItem('token', new FormData(event.target).get('token'));
-  run();
-});
+onToken(run);
 run();

@@ -1,13 +1,12 @@
 // Shows the cluster as this member sees it, once a second while the page is visible.
 
+import { ApiError, load, needsToken, onToken } from './api.js';
+
 const intervalMs = 1000;
 const shownSequences = 50;
 const byId = id => document.getElementById(id);
 
-const fetchJson = async path => {
-  const answer = await fetch(path, { signal: AbortSignal.timeout(3000) });
-  return answer.ok ? answer.json() : null;
-};
+const fetchJson = path => load(path, { signal: AbortSignal.timeout(3000) });
 
 const cell = (text, ...classes) => {
   const td = document.createElement('td');
@@ -56,15 +55,26 @@ const showSequences = ({ sequences }) => {
     : sequences.length === 0 ? 'None yet. Try: ordo next invoices' : '';
 };
 
-const refresh = async () => {
+const refreshSequences = async () => {
   try {
-    showCluster(await fetchJson('/v1/cluster'));
-    const sequences = await fetchJson(`/v1/sequences?read=local&limit=${shownSequences + 1}`);
-    if (sequences) {
-      showSequences(sequences);
+    showSequences(await fetchJson(`v1/sequences?read=local&limit=${shownSequences + 1}`));
+  } catch (error) {
+    if (!(error instanceof ApiError)) {
+      throw error;
     }
-  } catch {
-    byId('state').textContent = 'This member does not answer.';
+    byId('more').textContent = error.message; // A user may see the cluster without permission to list sequences.
+  }
+};
+
+const refresh = async () => {
+  if (needsToken() && byId('state').classList.contains('bad')) {
+    return; // Repeating a request without a valid token is of no use.
+  }
+  try {
+    showCluster(await fetchJson('v1/cluster'));
+    await refreshSequences();
+  } catch (error) {
+    byId('state').textContent = error instanceof ApiError ? error.message : 'This member does not answer.';
     byId('state').classList.add('bad');
   }
 };
@@ -77,4 +87,5 @@ const run = async () => {
 };
 
 document.addEventListener('visibilitychange', () => document.hidden || refresh());
+onToken(refresh);
 run();

@@ -16,6 +16,9 @@ internal sealed record MessageQuery(string Topic, TopicPlace From, string? Reade
     /// <summary>What a browser sends when it opens a stream of events again (the HTML standard, section 9.2).</summary>
     public const string LastEventHeader = "Last-Event-ID";
 
+    /// <summary>The query parameter that names a consumer.</summary>
+    public const string ConsumerParameter = "as";
+
     private const int MaxWaitMs = 5 * 60 * 1000; // Boxes on the way forget a connection that is silent for longer.
 
     private static readonly (string Letters, int Ms)[] Units = [("ms", 1), ("s", 1000), ("m", 60_000)];
@@ -27,7 +30,7 @@ internal sealed record MessageQuery(string Topic, TopicPlace From, string? Reade
         var (given, last) = (request.Query, request.Headers[LastEventHeader]);
         var place = default(TopicPlace);
         var (limit, waitMs) = (0, 0);
-        var reader = given["as"].Count == 0 ? null : given["as"].ToString();
+        var reader = given[ConsumerParameter].Count == 0 ? null : given[ConsumerParameter].ToString();
         var wrong =
             !TryOffset(given["from"], ref place)
                 ? $"from is {Quoted.Text(given["from"])}; allowed: an offset, a whole number from 1 to {long.MaxValue}."

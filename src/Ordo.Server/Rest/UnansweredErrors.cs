@@ -52,7 +52,7 @@ internal static class UnansweredErrors
     private static string DetailOf(HttpRequest request, HttpResponse response, bool isWrongMethod) =>
         (request.Path.HasValue, isWrongMethod) switch
         {
-            (false, _) => $"{request.Method} is not served without a path. {WhatThereIs}", // OPTIONS * and CONNECT.
+            (false, _) => $"{request.Method} is not served without a path. {WhatThereIs}", // CONNECT.
             (_, true) => $"{request.Path} does not take {request.Method}, but {response.Headers.Allow}.",
             _ => $"There is nothing at {request.Path}. {WhatThereIs}",
         };

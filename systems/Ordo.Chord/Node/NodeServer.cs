@@ -138,7 +138,7 @@ internal sealed class NodeServer : IAsyncDisposable
         {
             _walk = new RingWalk(_options.Address);
             var address = _options.Address with { Port = port };
-            _page = new ServerPorts();
+            _page = new ServerPorts { HostName = address.Host };
             _page.Limit(WebFace.Allow);
             _page.ListenWeb(ServerPorts.Resolve(address), $"{address}, the port of the page,");
             _page.Map(app => app.MapRingPages(_walk, _options.TimeProvider));

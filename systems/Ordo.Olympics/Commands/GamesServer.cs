@@ -7,6 +7,7 @@ using Ordo.CommandLine;
 using Ordo.Hosting;
 using Ordo.Olympics.Faces;
 using Ordo.Olympics.Machine;
+using Ordo.Olympics.Web;
 
 namespace Ordo.Olympics.Commands;
 
@@ -24,6 +25,19 @@ internal sealed record Work(
 /// </summary>
 internal sealed class GamesServer : IAsyncDisposable
 {
+    /// <summary>The calls that a user may type into the address bar of a browser.</summary>
+    private static readonly string[] Queries =
+    [
+        "/getMedalTally",
+        "/getScore",
+        "/getAllServers",
+        "/getAllFrontEndServers",
+        "/query_medal_tally_by_team",
+        "/query_score_by_game",
+        "/ping",
+        "/watch",
+    ];
+
     private readonly IOrdoClient _cluster;
     private readonly Tier _tier;
     private readonly List<IAsyncDisposable> _replicas = [];
@@ -126,9 +140,23 @@ internal sealed class GamesServer : IAsyncDisposable
         }
     }
 
+    /// <summary>The protocol uses GET for every call, including those that change scores.</summary>
+    private static bool ChangesState(HttpRequest request)
+    {
+        var isQuery = Queries.Any(query => request.Path.StartsWithSegments(query, StringComparison.Ordinal));
+        return !isQuery && !WebFace.IsPageFile(request);
+    }
+
+    /// <summary>A page switches to another front end when its own stops, so it makes cross-origin requests.</summary>
+    private bool IsServer(Uri origin)
+    {
+        var address = origin.Host == "localhost" ? $"{IPAddress.Loopback}:{origin.Port}" : origin.Authority;
+        return Registry.Read(servers => servers.All.ContainsKey(address));
+    }
+
     private async Task ServeAsync(IPEndPoint address, string greeting, Work work, CancellationToken stop)
     {
-        await using var ports = new ServerPorts();
+        await using var ports = new ServerPorts { IsPeerOrigin = IsServer, GetChangesState = ChangesState };
         ports.ListenWeb(address);
         ports.Map(app => app.UseWebSockets().Run(work.Answer));
         await ports.StartAsync(stop);

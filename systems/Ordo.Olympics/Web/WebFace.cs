@@ -39,6 +39,10 @@ internal sealed class WebFace(
     private string _version = "";
     private long _at;
 
+    /// <summary>Returns whether a request is for one of the static files of the pages.</summary>
+    public static bool IsPageFile(HttpRequest request) =>
+        request.Path.Value is "/" or "/cacofonix" || Files.ContainsKey(request.Path.Value ?? "");
+
     /// <summary>What answers a request of a browser; null where it is none.</summary>
     public RequestDelegate? Find(HttpRequest request) =>
         request.Path.Value! switch
@@ -72,19 +76,8 @@ internal sealed class WebFace(
     private async Task PressAsync(HttpContext context)
     {
         var words = context.Request.Path.Value!.Split('/');
-        var origin = context.Request.Headers.Origin; // Every browser names it with a POST, and calls that of a hidden page "null".
-        var isOurs =
-            origin.Count == 0
-            || (
-                Uri.TryCreate(origin, UriKind.Absolute, out var page)
-                && page.IsLoopback
-                && registry.Read(all =>
-                    all.All.Keys.Any(server => server.EndsWith($":{page.Port}", StringComparison.Ordinal))
-                )
-            );
         var isMeant =
             control is not null
-            && isOurs
             && HttpMethods.IsPost(context.Request.Method)
             && words.Length == 4
             && LocalSet.Words.Contains(words[2])

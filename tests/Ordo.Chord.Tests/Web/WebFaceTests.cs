@@ -183,7 +183,7 @@ public sealed partial class WebFaceTests : IAsyncLifetime
     }
 
     [GeneratedRegex(
-        """(?:(?:href|src)="/|from '\./)(?<path>[^"']+)["']""",
+        """(?:(?:href|src)="|from '\./)(?<path>[^"']+)["']""",
         RegexOptions.ExplicitCapture,
         matchTimeoutMilliseconds: MatchLimitMs
     )]

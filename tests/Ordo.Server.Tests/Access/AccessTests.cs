@@ -64,6 +64,7 @@ public sealed class AccessTests
         Assert.Equal(
             [
                 "/",
+                "/api.js",
                 "/charts.js",
                 "/favicon.svg",
                 "/health/live",

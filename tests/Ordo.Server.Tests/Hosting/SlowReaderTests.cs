@@ -22,7 +22,7 @@ public sealed class SlowReaderTests
     /// </summary>
     private const string ClosedWindow = "\0\0\u0006\u0004\0\0\0\0\0\0\u0004\0\0\0\0";
     private const string Ask =
-        "\0\0\u0024\u0001\u0005\0\0\0\u0001\u0082\u0086\0\u0005:path\u000c/health/live\0\u000a:authority\u0001x";
+        "\0\0\u002c\u0001\u0005\0\0\0\u0001\u0082\u0086\0\u0005:path\u000c/health/live\0\u000a:authority\u0009localhost";
     private const string OpenedWindow = "\0\0\u0004\u0008\0\0\0\0\u0001\0\0\u0010\0";
     private const string Answer = """{"status":"live"}""";
 

@@ -12,13 +12,13 @@ public sealed class WireTests
 {
     [Theory]
     [InlineData("garbage\0\u0001\u0002\r\n\r\n")]
-    [InlineData("POST /v1/sequences/a%00b/next HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n")]
-    [InlineData("POST /v1/sequences/a/next HTTP/1.1\r\nHost: x\r\nContent-Length: -1\r\n\r\n")]
+    [InlineData("POST /v1/sequences/a%00b/next HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n")]
+    [InlineData("POST /v1/sequences/a/next HTTP/1.1\r\nHost: localhost\r\nContent-Length: -1\r\n\r\n")]
     [InlineData(
-        "POST /v1/sequences/a/next HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\nConnection: close\r\nIdempotency-Key: \r\n\r\n"
+        "POST /v1/sequences/a/next HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\nConnection: close\r\nIdempotency-Key: \r\n\r\n"
     )]
     [InlineData(
-        "POST /v1/sequences/a/next HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nnot a chunk\r\n\r\n"
+        "POST /v1/sequences/a/next HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\nnot a chunk\r\n\r\n"
     )]
     public async Task Bytes_that_are_no_request_get_a_400(string bytes)
     {
@@ -38,7 +38,7 @@ public sealed class WireTests
     {
         await using var cluster = await OneAsync();
         var request =
-            $"GET /{new string('a', lineBytes)} HTTP/1.1\r\nHost: x\r\nX-Long: {new string('b', headerBytes)}\r\n\r\n";
+            $"GET /{new string('a', lineBytes)} HTTP/1.1\r\nHost: localhost\r\nX-Long: {new string('b', headerBytes)}\r\n\r\n";
         Assert.StartsWith(answer, await ExchangeAsync(cluster.Members[0].ApiPort, request), StringComparison.Ordinal);
     }
 
@@ -47,7 +47,7 @@ public sealed class WireTests
     {
         await using var cluster = await OneAsync();
         const string Request =
-            "POST /v1/sequences/a/next HTTP/1.1\r\nHost: x\r\nConnection: close\r\nTransfer-Encoding: chunked\r\nContent-Type: text/plain\r\n\r\n0\r\n\r\n";
+            "POST /v1/sequences/a/next HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nTransfer-Encoding: chunked\r\nContent-Type: text/plain\r\n\r\n0\r\n\r\n";
         Assert.EndsWith(
             """{"name":"a","first":1,"last":1}""",
             await ExchangeAsync(cluster.Members[0].ApiPort, Request),
@@ -60,7 +60,7 @@ public sealed class WireTests
     {
         await using var cluster = await OneAsync();
         var request =
-            "PUT /v1/sequences/a HTTP/1.1\r\nHost: x\r\nConnection: close\r\nTransfer-Encoding: chunked\r\nContent-Type: application/json\r\n\r\n"
+            "PUT /v1/sequences/a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nTransfer-Encoding: chunked\r\nContent-Type: application/json\r\n\r\n"
             + $"10001\r\n{new string(' ', 0x10001)}\r\n0\r\n\r\n";
         var answer = await ExchangeAsync(cluster.Members[0].ApiPort, request);
         Assert.StartsWith("HTTP/1.1 413 ", answer, StringComparison.Ordinal);
@@ -86,13 +86,13 @@ public sealed class WireTests
         var (head, body) = Parts(
             await ExchangeAsync(
                 cluster.Members[0].ApiPort,
-                $"HEAD {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"
+                $"HEAD {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
             )
         );
         var (wanted, content) = Parts(
             await ExchangeAsync(
                 cluster.Members[0].ApiPort,
-                $"GET {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"
+                $"GET {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
             )
         );
         Assert.Equal(Steady(wanted), Steady(head));
@@ -101,12 +101,28 @@ public sealed class WireTests
     }
 
     [Theory]
+    [InlineData("OPTIONS / HTTP/1.0\r\n\r\n")]
+    [InlineData("OPTIONS /health/live HTTP/1.0\r\n\r\n")]
+    [InlineData("OPTIONS * HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")]
+    public async Task A_health_check_may_use_OPTIONS(string request)
+    {
+        await using var cluster = await OneAsync();
+        var response = await ExchangeAsync(cluster.Members[0].ApiPort, request);
+        Assert.StartsWith("HTTP/1.1 200 ", response, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_OPTIONS_check_of_readiness_fails_without_a_quorum()
+    {
+        await using var cluster = new Cluster(3);
+        await cluster.StartAsync(1);
+        var response = await ExchangeAsync(cluster.Members[0].ApiPort, "OPTIONS /health/ready HTTP/1.0\r\n\r\n");
+        Assert.StartsWith("HTTP/1.1 503 ", response, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(
-        "OPTIONS * HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n",
-        "OPTIONS is not served without a path. /openapi/v1.json says what there is."
-    )]
-    [InlineData(
-        "CONNECT x:80 HTTP/1.1\r\nHost: x:80\r\nConnection: close\r\n\r\n",
+        "CONNECT localhost:80 HTTP/1.1\r\nHost: localhost:80\r\nConnection: close\r\n\r\n",
         "CONNECT is not served without a path. /openapi/v1.json says what there is."
     )]
     public async Task A_request_without_a_path_gets_a_whole_sentence(string request, string detail)
@@ -182,7 +198,7 @@ public sealed class WireTests
     )
     {
         await socket.SendAsync(
-            Encoding.Latin1.GetBytes($"GET {path} HTTP/1.1\r\nHost: x\r\n\r\n"),
+            Encoding.Latin1.GetBytes($"GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n"),
             TestContext.Current.CancellationToken
         );
         var answer = "";

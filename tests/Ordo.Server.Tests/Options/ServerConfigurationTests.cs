@@ -249,6 +249,42 @@ public sealed class ServerConfigurationTests : IDisposable
         Assert.Equal(1, Read(With("// which servers\n"), ("member", "1")).ToOptions().Member);
     }
 
+    [Theory]
+    [InlineData("10.0.0.1:2379", "etcd:user")]
+    [InlineData("https://etcd1:2379,http://etcd2:2379", "etcd:user")]
+    [InlineData("etcd1:2379", "etcd:authority")]
+    public void Credentials_for_a_remote_etcd_require_TLS_or_an_explicit_setting(string servers, string credential)
+    {
+        (string, string)[] values =
+        [
+            ("member", "1"),
+            ("order", "etcd"),
+            ("etcd:servers", servers),
+            (credential, "a:secret"),
+        ];
+
+        var error = Assert.Throws<ConfigurationException>(() => Read(With(""), values).ToOptions());
+
+        Assert.Contains("etcd:insecure", error.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", error.Message, StringComparison.Ordinal);
+        Assert.True(Read(With(""), [.. values, ("etcd:insecure", "true")]).ToOptions().EtcdInsecure);
+    }
+
+    [Theory]
+    [InlineData("https://etcd1:2379")]
+    [InlineData("127.0.0.1:2379,localhost:2379,[::1]:2379")]
+    public void The_etcd_password_may_be_sent_over_TLS_or_loopback(string servers)
+    {
+        (string, string)[] values =
+        [
+            ("member", "1"),
+            ("order", "etcd"),
+            ("etcd:servers", servers),
+            ("etcd:user", "a:b"),
+        ];
+        Assert.Equal("a:b", Settings.EtcdUser.Of(Read(With(""), values).ToOptions()));
+    }
+
     private static string With(string more) => "{" + more + Members + "}";
 
     private ServerConfiguration Read(string json, params (string Key, string Value)[] commandLine)

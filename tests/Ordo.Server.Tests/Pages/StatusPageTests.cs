@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using System.Text.RegularExpressions;
 using Ordo.Server.Tests.Hosting;
 
@@ -14,12 +15,26 @@ public sealed partial class StatusPageTests(OneMember member) : IClassFixture<On
         var page = await _api.GetAsync("/");
         Assert.Equal((HttpStatusCode.OK, "text/html"), (page.Status, page.Type));
         var named = Reference().Matches(page.Text).Select(match => match.Groups["path"].Value).ToList();
-        Assert.Contains("/status.js", named);
+        Assert.Contains("status.js", named);
         foreach (var path in named)
         {
             Assert.Equal(HttpStatusCode.OK, (await _api.GetAsync(path)).Status);
         }
     }
+
+    [Theory]
+    [InlineData("/")]
+    [InlineData("/registers")]
+    [InlineData("/api.js")]
+    [InlineData("/status.js")]
+    [InlineData("/charts.js")]
+    [InlineData("/registers.js")]
+    public async Task Addresses_are_relative_so_that_the_pages_work_below_a_path_of_a_proxy(string path) =>
+        Assert.DoesNotMatch("""(href|src)="/|['`]/(v1|status)""", (await _api.GetAsync(path)).Text);
+
+    [Fact]
+    public async Task A_trailing_slash_is_redirected_because_relative_addresses_would_not_resolve() =>
+        Assert.Equal("../registers?name=a", (await _api.GetAsync("/registers/?name=a")).Header("Location"));
 
     [Fact]
     public async Task The_page_loads_nothing_from_elsewhere()
@@ -43,10 +58,13 @@ public sealed partial class StatusPageTests(OneMember member) : IClassFixture<On
         string[] loaded =
         [
             "/",
+            "api.js",
             .. Reference()
                 .Matches((await _api.GetAsync("/")).Text)
                 .Select(match => match.Groups["path"].Value)
-                .Where(path => path.Contains('.', StringComparison.Ordinal) && path.LastIndexOf('/') == 0)
+                .Where(path =>
+                    path.Contains('.', StringComparison.Ordinal) && !path.Contains('/', StringComparison.Ordinal)
+                )
                 .Distinct(),
         ];
         var bytes = LastHourTests.MostBytes;
@@ -55,7 +73,7 @@ public sealed partial class StatusPageTests(OneMember member) : IClassFixture<On
             bytes += (await _api.GetAsync(path)).Text.Length;
         }
 
-        Assert.Equal(5, loaded.Length);
+        Assert.Equal(6, loaded.Length);
         Assert.InRange(bytes, 10_000, MostBytes);
     }
 
@@ -101,22 +119,22 @@ public sealed partial class StatusPageTests(OneMember member) : IClassFixture<On
             const sequences = [{ name: 'n'.repeat(200), last: 1, step: 1 }, { name: 'a', last: 9007199254740991, step: 1000000000 }];
             const [rates, times] = [Array(360).fill(123456.78), Array(360).fill(12345.67)];
             const hour = { everyMs: 10000, ids: rates, messages: rates, p50Ms: times, p99Ms: times, leader: rates.map((_, at) => at % 256) };
-            window.fetch = async path => ({ ok: true, json: async () => ({ '/v1/cluster': { leader: 1, term: 1, members }, '/status.json': hour })[path] ?? { sequences } });
+            window.fetch = async path => ({ ok: true, json: async () => ({ 'v1/cluster': { leader: 1, term: 1, members }, 'status.json': hour })[path] ?? { sequences } });
             """;
         var (page, style) = ((await _api.GetAsync("/")).Text, (await _api.GetAsync("/status.css")).Text);
-        var (script, charts) = ((await _api.GetAsync("/status.js")).Text, (await _api.GetAsync("/charts.js")).Text);
+        var (script, charts) = (await InlineAsync("/status.js"), await InlineAsync("/charts.js"));
         page = page.Replace(
-                """<link rel="stylesheet" href="/status.css">""",
+                """<link rel="stylesheet" href="status.css">""",
                 $"<style>{style}</style>",
                 StringComparison.Ordinal
             )
             .Replace(
-                """<script type="module" src="/status.js"></script>""",
+                """<script type="module" src="status.js"></script>""",
                 $"<script>{Answers}</script><script type=\"module\">{script}</script>",
                 StringComparison.Ordinal
             )
             .Replace(
-                """<script type="module" src="/charts.js"></script>""",
+                """<script type="module" src="charts.js"></script>""",
                 $"<script type=\"module\">{charts}</script>",
                 StringComparison.Ordinal
             );
@@ -134,6 +152,14 @@ public sealed partial class StatusPageTests(OneMember member) : IClassFixture<On
               look();
             </script>
             """;
+    }
+
+    /// <summary>Returns a script that imports api.js from a data URL, because the test page is a local file.</summary>
+    private async Task<string> InlineAsync(string path)
+    {
+        var module = Convert.ToBase64String(Encoding.UTF8.GetBytes((await _api.GetAsync("/api.js")).Text));
+        var script = (await _api.GetAsync(path)).Text;
+        return script.Replace("./api.js", $"data:text/javascript;base64,{module}", StringComparison.Ordinal);
     }
 
     [GeneratedRegex(

@@ -171,7 +171,9 @@ public sealed class MessageRoutesTests(OneMember member) : IClassFixture<OneMemb
         var api = cluster.Api(1);
         await api.PutAsync("/v1/topics/quiet", "{}");
         using var waiting = await Wire.ConnectAsync(new IPEndPoint(IPAddress.Loopback, cluster.Members[0].ApiPort));
-        await waiting.SendAsync("GET /v1/topics/quiet/messages?wait=5m&as=reader&from=1 HTTP/1.1\r\nHost: x\r\n\r\n");
+        await waiting.SendAsync(
+            "GET /v1/topics/quiet/messages?wait=5m&as=reader&from=1 HTTP/1.1\r\nHost: localhost\r\n\r\n"
+        );
         await Until.TrueAsync("the place is kept, and it waits", async () =>
             (await api.GetAsync("/v1/topics/quiet")).Text.Contains("\"reader\":1", StringComparison.Ordinal)
         );

@@ -26,6 +26,45 @@ public sealed class ServerPortsTests
         Assert.Equal("web", await browser.GetStringAsync(new Uri($"http://127.0.0.1:{port + 1}/"), Token));
     }
 
+    [Theory]
+    [InlineData("POST", "/call", "Origin", "http://evil.example", 403)]
+    [InlineData("POST", "/", "Origin", "null", 403)]
+    [InlineData("GET", "/read", "Sec-Fetch-Site", "cross-site", 403)]
+    [InlineData("GET", "/write", "User-Agent", "Mozilla/5.0 (like Gecko)", 403)]
+    [InlineData("GET", "/", "Host", "evil.example", 403)]
+    [InlineData("GET", "/", "Host", "node.example", 200)]
+    [InlineData("GET", "/", "Sec-Fetch-Site", "cross-site", 200)]
+    [InlineData("GET", "/read", "User-Agent", "Mozilla/5.0 (like Gecko)", 200)]
+    [InlineData("GET", "/write", "User-Agent", "Python-urllib/3.11", 200)]
+    [InlineData("POST", "/call", "Origin", "http://peer.example", 200)]
+    public async Task Requests_of_foreign_web_pages_are_rejected(
+        string method,
+        string path,
+        string header,
+        string value,
+        int status
+    )
+    {
+        var port = FreePorts.Tcp();
+        await using var ports = new ServerPorts
+        {
+            HostName = "node.example",
+            IsPeerOrigin = origin => origin.Host == "peer.example",
+            GetChangesState = request => request.Path == "/write",
+        };
+        ports.ListenWeb(At(port));
+        ports.Map(app => app.Run(context => context.Response.WriteAsync("served")));
+        await ports.StartAsync(Token);
+        using var client = new HttpClient();
+        using var request = new HttpRequestMessage(new HttpMethod(method), $"http://127.0.0.1:{port}{path}");
+        request.Headers.Add(header, value);
+
+        using var response = await client.SendAsync(request, Token);
+
+        Assert.Equal(status, (int)response.StatusCode);
+        Assert.Equal(status == 200, await response.Content.ReadAsStringAsync(Token) == "served");
+    }
+
     [Fact]
     public async Task A_port_that_is_taken_is_named_in_one_line()
     {

@@ -5,7 +5,7 @@ const timeoutMs = 5000;
 
 const ask = async () => {
   try {
-    const answer = await fetch('/api/ring', { signal: AbortSignal.timeout(timeoutMs) });
+    const answer = await fetch('api/ring', { signal: AbortSignal.timeout(timeoutMs) });
     return answer.ok ? await answer.text() : null;
   } catch {
     return null;

@@ -70,7 +70,7 @@ export class Lookup {
 
 const ask = async key => {
   try {
-    const answer = await fetch(`/api/lookup?key=${encodeURIComponent(key)}`, { signal: AbortSignal.timeout(timeoutMs) });
+    const answer = await fetch(`api/lookup?key=${encodeURIComponent(key)}`, { signal: AbortSignal.timeout(timeoutMs) });
     const said = await answer.json();
     return answer.ok ? { picture: said } : { problem: said.detail };
   } catch {

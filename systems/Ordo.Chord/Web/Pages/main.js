@@ -38,7 +38,7 @@ const refresh = async () => {
     return;
   }
   try {
-    const answer = await fetch(`/api/node/${encodeURIComponent(id)}`, { signal: AbortSignal.timeout(timeoutMs) });
+    const answer = await fetch(`api/node/${encodeURIComponent(id)}`, { signal: AbortSignal.timeout(timeoutMs) });
     const node = answer.ok ? await answer.json() : null;
     if (id === state.chosen) {
       state.node = node;

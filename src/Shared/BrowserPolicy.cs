@@ -1,0 +1,213 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+
+namespace Ordo.Shared;
+
+/// <summary>Why a request was rejected with status 403.</summary>
+/// <param name="Code">The error code for programs.</param>
+/// <param name="Message">What failed and what to do.</param>
+internal sealed record BrowserRejection(string Code, string Message);
+
+/// <summary>Keeps a foreign web page from using a server through the browser of someone who can reach it.</summary>
+/// <remarks>
+/// <para>
+/// A page has two ways in. It can send a cross-origin request, which <see cref="CheckOrigin"/> rejects. It can also
+/// point its own DNS name at the server (DNS rebinding). The browser then treats the server as the page's own origin,
+/// and only the <c>Host</c> header reveals the attack, which <see cref="CheckHost"/> rejects.
+/// </para>
+/// <para>Both checks run for every request. They do not allocate for a request that no browser sent.</para>
+/// </remarks>
+internal sealed class BrowserPolicy
+{
+    /// <summary>The entry of a list that allows every host or every origin.</summary>
+    public const string Any = "*";
+
+    private const string SubdomainWildcard = "*.";
+
+    private static readonly TimeSpan PreflightMaxAge = TimeSpan.FromMinutes(10);
+
+    private readonly string[] _hosts;
+    private readonly string[] _origins;
+    private readonly string _hostsSetting;
+    private readonly string _originsSetting;
+
+    /// <param name="hosts">The allowed names besides IP addresses, localhost and the name of this machine.</param>
+    /// <param name="origins">The origins that may send cross-origin requests.</param>
+    /// <param name="hostsSetting">The setting that error messages name for <paramref name="hosts"/>.</param>
+    /// <param name="originsSetting">The setting that error messages name for <paramref name="origins"/>.</param>
+    public BrowserPolicy(
+        IEnumerable<string> hosts,
+        IEnumerable<string> origins,
+        string hostsSetting,
+        string originsSetting
+    )
+    {
+        // RFC 6761, section 6.3, reserves the subdomains of localhost, so nobody can register one.
+        _hosts = ["localhost", "*.localhost", Dns.GetHostName(), .. hosts.Select(host => host.TrimEnd('.'))];
+        _origins = [.. origins];
+        _hostsSetting = hostsSetting;
+        _originsSetting = originsSetting;
+    }
+
+    /// <summary>Returns the entries of a setting that is a list.</summary>
+    public static string[] SplitList(string? list) =>
+        (list ?? "").Split([',', ';'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+
+    /// <summary>Returns whether an entry is a host name without a port, <c>*.domain</c> or <c>*</c>.</summary>
+    public static bool IsHostEntry(string entry)
+    {
+        var name = entry.StartsWith(SubdomainWildcard, StringComparison.Ordinal) ? entry[2..] : entry;
+        return entry == Any || Uri.CheckHostName(name) != UriHostNameType.Unknown;
+    }
+
+    /// <summary>
+    /// Returns whether an entry is <c>*</c> or an origin as a browser writes it, without a path or a default port.
+    /// Every site can give its requests the origin <c>null</c>, so that is not a valid entry.
+    /// </summary>
+    public static bool IsOriginEntry(string entry) =>
+        entry == Any
+        || (
+            Uri.TryCreate(entry, UriKind.Absolute, out var url)
+            && url.Host.Length > 0
+            && entry.Equals($"{url.Scheme}://{url.Authority}", StringComparison.OrdinalIgnoreCase)
+        );
+
+    /// <summary>Adds middleware that answers preflight requests and sets CORS headers for allowed origins.</summary>
+    /// <remarks>It belongs after the checks, and the application's services must include <c>AddCors</c>.</remarks>
+    public void UseCors(IApplicationBuilder app)
+    {
+        if (_origins.Length > 0)
+        {
+            app.UseCors(cors =>
+                cors.SetIsOriginAllowed(AllowsOrigin)
+                    .AllowAnyMethod()
+                    .AllowAnyHeader()
+                    .WithExposedHeaders("*")
+                    .SetPreflightMaxAge(PreflightMaxAge)
+            );
+        }
+    }
+
+    /// <summary>Checks the <c>Host</c> header, and returns null if the request may proceed.</summary>
+    public BrowserRejection? CheckHost(HttpRequest request)
+    {
+        var name = WithoutPort(request.Headers.Host.ToString());
+
+        // A browser always sends the header. HTTP/1.0 health checks do not.
+        if (name.IsEmpty || IsAllowedHost(name) || IsNativeGrpc(request))
+        {
+            return null;
+        }
+
+        return new BrowserRejection(
+            "host-not-allowed",
+            $"The host name '{name}' is not allowed. Connect by IP address, or add the name to {_hostsSetting}."
+        );
+    }
+
+    /// <summary>Checks which page a browser sent the request for, and returns null if it may proceed.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="getChangesState">Returns whether this GET or HEAD request has a side effect.</param>
+    public BrowserRejection? CheckOrigin(HttpRequest request, Func<HttpRequest, bool> getChangesState)
+    {
+        // A page can neither set nor remove Sec-Fetch-Site. It comes first because it stays correct behind a proxy
+        // that rewrites Host.
+        var site = request.Headers["Sec-Fetch-Site"].ToString();
+        if (site == "same-origin")
+        {
+            return null;
+        }
+
+        var origin = request.Headers.Origin.ToString();
+        if (origin.Length > 0)
+        {
+            var isSameOrigin = site.Length == 0 && IsOwnUrl(origin, request);
+            return isSameOrigin || AllowsOrigin(origin) ? null : CrossOrigin($"The request comes from '{origin}'");
+        }
+
+        if (site is not ("" or "none"))
+        {
+            return CrossOrigin("The request comes from a link or an embedded resource on another site");
+        }
+
+        // Two kinds of foreign request look like an address that the user typed. A link that was opened from another
+        // program has the site "none", even after a foreign server has redirected it. And over cleartext HTTP, browsers
+        // send Sec-Fetch-Site only to localhost. The attacker cannot read the response, so only side effects matter.
+        if (site == "none" || MayComeFromForeignPage(request))
+        {
+            request.HttpContext.Response.Headers["Cross-Origin-Resource-Policy"] = "same-origin";
+            var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
+            if (!isRead || getChangesState(request))
+            {
+                return CrossOrigin("The request changes state, and a browser sent it without naming its origin");
+            }
+        }
+
+        return null;
+    }
+
+    private bool AllowsOrigin(string origin) =>
+        _origins.Contains(Any) || _origins.Contains(origin, StringComparer.OrdinalIgnoreCase);
+
+    private BrowserRejection CrossOrigin(string cause) =>
+        new(
+            "cross-origin",
+            $"{cause}. Cross-origin requests are rejected. To let a page call this server with fetch(), add its "
+                + $"origin to {_originsSetting}."
+        );
+
+    private bool IsAllowedHost(ReadOnlySpan<char> name)
+    {
+        // An IP address involves no DNS lookup, so it cannot be rebound.
+        if (IPAddress.IsValid(name))
+        {
+            return true;
+        }
+
+        name = name.TrimEnd('.');
+        foreach (var host in _hosts)
+        {
+            var matches = host.StartsWith('*')
+                ? name.EndsWith(host.AsSpan(1), StringComparison.OrdinalIgnoreCase)
+                : name.Equals(host, StringComparison.OrdinalIgnoreCase);
+            if (matches)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private static ReadOnlySpan<char> WithoutPort(ReadOnlySpan<char> host)
+    {
+        var colon = host.LastIndexOf(':');
+        return colon > host.LastIndexOf(']') ? host[..colon] : host;
+    }
+
+    /// <summary>A browser adds <c>Origin</c> to every POST request, so no page sent a gRPC call without it.</summary>
+    private static bool IsNativeGrpc(HttpRequest request) =>
+        HttpProtocol.IsHttp2(request.Protocol)
+        && HttpMethods.IsPost(request.Method)
+        && request.Headers.Origin.Count == 0
+        && request.ContentType?.StartsWith("application/grpc", StringComparison.Ordinal) == true;
+
+    /// <summary>
+    /// A page can suppress <c>Referer</c> but not forge it. Without it, the user agent tells browsers from other
+    /// clients: every browser names "Gecko" there, and a page cannot change that without a preflight request.
+    /// </summary>
+    private static bool MayComeFromForeignPage(HttpRequest request)
+    {
+        var referrer = request.Headers.Referer.ToString();
+        return referrer.Length > 0
+            ? !IsOwnUrl(referrer, request)
+            : request.Headers.UserAgent.ToString().Contains("Gecko", StringComparison.Ordinal);
+    }
+
+    /// <summary>The scheme is not compared, because a proxy may have terminated TLS.</summary>
+    private static bool IsOwnUrl(string text, HttpRequest request) =>
+        Uri.TryCreate(text, UriKind.Absolute, out var url)
+        && url.Authority.Length > 0
+        && url.Authority.Equals(request.Headers.Host, StringComparison.OrdinalIgnoreCase);
+}
