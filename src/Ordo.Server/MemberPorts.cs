@@ -58,6 +58,7 @@ internal sealed class MemberPorts(
         builder.Services.AddSingleton<AuthenticationThrottle>();
         builder.Services.AddSingleton(new RequestMemory(options.MaxRequestBytes));
         builder.Services.AddRoutingCore();
+        BrowserGuard.Add(builder.Services);
         builder.Services.AddOpenApi("v1", Describe.Document);
         builder
             .WebHost.UseKestrelCore()
@@ -142,7 +143,9 @@ internal sealed class MemberPorts(
     {
         var face = new MemberFace(host, options.Deadline, options.MaxBodyBytes);
         SlowReaders.Limit(web, TimeProvider.System);
+        OptionsRequests.Use(web);
         HeadRequests.UseRouting(web);
+        BrowserGuard.Use(web, options);
         var throttle = web.Services.GetRequiredService<AuthenticationThrottle>();
         new AccessGate(host, options.FirstAdmin, options.Deadline, throttle).Use(web);
         UnansweredErrors.Use(web);
