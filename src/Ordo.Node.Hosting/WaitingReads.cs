@@ -8,11 +8,19 @@ namespace Ordo.Node.Hosting;
 /// </summary>
 internal sealed class WaitingReads
 {
+    private const int MinNamesToSweep = 64;
+
     private readonly Dictionary<string, List<IWaitingRead>> _byName = [];
+    private int _namesToSweep = MinNamesToSweep;
     private OrdoState? _state;
 
     public void Add(string name, IWaitingRead read)
     {
+        if (_byName.Count >= _namesToSweep)
+        {
+            RemoveAbandonedNames();
+        }
+
         ref var reads = ref CollectionsMarshal.GetValueRefOrAddDefault(_byName, name, out _);
         reads ??= [];
         if (reads.Count == reads.Capacity)
@@ -54,6 +62,20 @@ internal sealed class WaitingReads
         }
 
         _byName.Clear();
+    }
+
+    /// <summary>A reader may wait for a topic that is never created, so no change would remove its name.</summary>
+    private void RemoveAbandonedNames()
+    {
+        foreach (var (name, reads) in _byName)
+        {
+            if (reads.TrueForAll(static read => read.IsOver))
+            {
+                _byName.Remove(name);
+            }
+        }
+
+        _namesToSweep = Math.Max(MinNamesToSweep, 2 * _byName.Count);
     }
 }
 

@@ -33,7 +33,7 @@ internal sealed class CheckpointUpload(MemberHost member, string topic, TimeSpan
     }
 
     /// <summary>Makes what was added the state that stands for all messages up to an offset.</summary>
-    public async Task<CommandOutcome> SealAsync(long offset)
+    public async Task<CommandOutcome> SealAsync(long offset, ulong topicId)
     {
         if (_length > 0 || _parts == 0)
         {
@@ -44,7 +44,11 @@ internal sealed class CheckpointUpload(MemberHost member, string topic, TimeSpan
             }
         }
 
-        return await member.SubmitAsync(new SealCheckpointCommand(topic, _id, _parts, offset), session: null, deadline);
+        return await member.SubmitAsync(
+            new SealCheckpointCommand(topic, _id, _parts, offset, topicId),
+            session: null,
+            deadline
+        );
     }
 
     public static bool IsGood(in CommandOutcome outcome) =>

@@ -18,6 +18,9 @@ internal sealed class TopicReader(
 {
     public string Topic => topic;
 
+    /// <summary>Whether a read from the start waits for a topic that does not exist yet.</summary>
+    public bool WaitsForTopic { get; init; }
+
     private TopicPlace _next = from;
     private bool _hasRead = hasRead;
 
@@ -27,12 +30,11 @@ internal sealed class TopicReader(
         int limit = TopicTable.PageMessages
     )
     {
-        var place = _next;
         // The first read covers all that was acknowledged before. From then on this member's own state is never older
         // than what it gave.
         var outcome = await member.ReadWhenAsync(
             topic,
-            state => state.Topics.Read(topic, place, limit),
+            state => Read(state.Topics, limit),
             local: _hasRead,
             deadline,
             cancellation
@@ -43,5 +45,12 @@ internal sealed class TopicReader(
         }
 
         return outcome;
+    }
+
+    /// <summary>Runs on the event loop, and again after each change of the topic while it returns null.</summary>
+    private TopicPage? Read(TopicTable topics, int limit)
+    {
+        _next = topics.Bind(topic, _next);
+        return WaitsForTopic && _next.IsStartOfAnyTopic ? null : topics.Read(topic, _next, limit);
     }
 }

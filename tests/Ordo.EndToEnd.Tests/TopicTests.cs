@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
@@ -44,7 +45,7 @@ public sealed class TopicTests
         Assert.Equal(["2", "3"], (await cluster.TypeAsync("two\nthree", "topic", "publish", "news")).Succeeded());
         Assert.Equal(["1\ta b\\u001b", "2\ttwo", "3\tthree"], await cluster.PrintedAsync("topic", "read", "news"));
         Assert.Matches(
-            """^{"offset":3,"time":"[^"]+","type":"","data":"three"}$""",
+            """^{"offset":3,"time":"[^"]+","type":"","data":"three","next":"[0-9]+-3"}$""",
             Assert.Single(await cluster.PrintedAsync("topic", "read", "news", "--from", "3", "--json"))
         );
 
@@ -67,6 +68,28 @@ public sealed class TopicTests
         Assert.Equal(["forgot mailer"], await cluster.PrintedAsync("topic", "move", "news", "mailer", "0"));
         Assert.Equal(["removed news"], await cluster.PrintedAsync("topic", "rm", "news", "--yes"));
         Assert.Equal(["name  first  last  bytes"], await cluster.PrintedAsync("topic", "ls"));
+    }
+
+    [Fact]
+    public async Task Following_waits_for_the_topic_and_its_cursor_is_rejected_after_a_recreation()
+    {
+        await using var cluster = await UpCluster.StartAsync(1);
+        string cursor;
+        await using (var reader = Start(cluster, "topic", "read", "news", "--follow", "--json"))
+        {
+            await Until.TrueAsync("the reader waits", () =>
+                reader.Errors.Any(line => line.Contains("Waiting", StringComparison.Ordinal))
+            );
+            await cluster.PrintedAsync("topic", "publish", "news", "old");
+            await reader.LineAsync(line => line.Contains("old", StringComparison.Ordinal));
+            cursor = (string)JsonNode.Parse(reader.Output[0])!["next"]!;
+        }
+
+        Assert.Empty(await cluster.PrintedAsync("topic", "read", "news", "--from", cursor));
+        await cluster.PrintedAsync("topic", "rm", "news", "--yes");
+        (await cluster.TypeAsync("new 1\nnew 2", "topic", "publish", "news")).Succeeded();
+        (await cluster.OrdoAsync("topic", "read", "news", "--from", cursor)).SaysOnly(1, "recreated or restored");
+        (await cluster.OrdoAsync("topic", "read", "news", "--from", "4")).SaysOnly(1, "beyond the end");
     }
 
     private static RunningProgram Start(UpCluster cluster, params string[] arguments) =>

@@ -58,7 +58,10 @@ internal sealed class TopicsFace(SequencesFace sequences, MemberRequests request
             request.Topic,
             new TopicPlace(request.TopicId, request.Next),
             requests.TimeFor(context)
-        );
+        )
+        {
+            WaitsForTopic = request.WaitForTopic,
+        };
         while (true)
         {
             var page = await NextAsync(reader, end.Token);
@@ -147,7 +150,13 @@ internal sealed class TopicsFace(SequencesFace sequences, MemberRequests request
         );
         Command command =
             request.WhatCase == SaveCheckpointRequest.WhatOneofCase.Offset
-                ? new SealCheckpointCommand(request.Topic, request.Upload, (int)request.Part, request.Offset)
+                ? new SealCheckpointCommand(
+                    request.Topic,
+                    request.Upload,
+                    (int)request.Part,
+                    request.Offset,
+                    request.TopicId
+                )
                 : new CheckpointPartCommand(request.Topic, request.Upload, (int)request.Part, request.Data.Memory);
         await requests.SubmitAsync(command, request.Session, context);
         return new SaveCheckpointReply();

@@ -201,7 +201,12 @@ internal static class Schemas
     public static OpenApiSchema TopicLimitsBody =>
         Body(("maxMessages", Id), ("maxBytes", Id), ("maxAgeMs", Age), ("onlyCovered", Flag(false)));
 
-    public static OpenApiSchema ReaderPlace => Closed(Object(("next", Positive)));
+    public static OpenApiSchema ReaderPlace => Closed(Object(("next", CursorOrOffset)));
+
+    /// <summary>A position in one topic. Clients treat it as opaque.</summary>
+    public static OpenApiSchema Cursor => new() { Type = JsonSchemaType.String, Pattern = "^[0-9]+-[0-9]+$" };
+
+    public static OpenApiSchema CursorOrOffset => new() { OneOf = [Cursor, Positive] };
 
     /// <summary>What was published; the expiry is there when the request had a key.</summary>
     public static OpenApiSchema Publication =>
@@ -214,13 +219,18 @@ internal static class Schemas
                 "messages",
                 ListOf(
                     WithOptional(
-                        WithOptional(Object(("offset", Positive), ("time", Instant), ("type", Text)), "data", Text),
+                        WithOptional(
+                            Object(("offset", Positive), ("time", Instant), ("type", Text), ("next", Cursor)),
+                            "data",
+                            Text
+                        ),
                         "base64",
                         Text
                     )
                 )
             ),
-            ("next", Positive)
+            ("next", Cursor),
+            ("nextOffset", Positive)
         );
 
     public static OpenApiSchema Session => Object(("session", Positive));

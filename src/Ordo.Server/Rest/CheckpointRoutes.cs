@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Globalization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -15,6 +14,7 @@ namespace Ordo.Server.Rest;
 internal sealed class CheckpointRoutes(MemberFace face)
 {
     private const string OffsetHeader = "Ordo-Offset";
+    private const string NextHeader = "Ordo-Next";
     private const string ContentType = "application/octet-stream";
 
     public void Map(IEndpointRouteBuilder routes)
@@ -26,7 +26,8 @@ internal sealed class CheckpointRoutes(MemberFace face)
                 LoadAsync,
                 "topics",
                 "loadCheckpoint",
-                $"The newest checkpoint, as it was saved; the header {OffsetHeader} tells the last offset for which it stands.",
+                $"The newest checkpoint, as it was saved. The header {OffsetHeader} has the last offset that it "
+                    + $"covers, and {NextHeader} has the cursor at which to continue reading.",
                 name,
                 Describe.InReadLevel(),
                 Describe.Answers(200, "The bytes.", ContentType, Schemas.Bytes),
@@ -44,8 +45,9 @@ internal sealed class CheckpointRoutes(MemberFace face)
                 name,
                 Describe.InQuery(
                     "offset",
-                    Schemas.Positive,
-                    "The last offset for which it stands: behind that of the checkpoint before. It must be given."
+                    Schemas.CursorOrOffset,
+                    "Required. The cursor after the last message that the checkpoint covers, or that message's offset. "
+                        + "With a cursor, the checkpoint is rejected if the topic was recreated or restored."
                 ),
                 Describe.Body(ContentType, Schemas.Bytes),
                 Describe.Answers(204, "It was saved."),
@@ -88,6 +90,9 @@ internal sealed class CheckpointRoutes(MemberFace face)
         context.Response.ContentType = ContentType;
         context.Response.ContentLength = checkpoint.Parts.Sum(part => (long)part.Length);
         context.Response.Headers[OffsetHeader] = $"{checkpoint.Offset}";
+        context.Response.Headers[NextHeader] = TopicCursor.Format(
+            new TopicPlace(checkpoint.Topic, checkpoint.Offset + 1)
+        );
         foreach (var part in checkpoint.Parts)
         {
             context.Response.BodyWriter.Write(part.Span);
@@ -106,10 +111,14 @@ internal sealed class CheckpointRoutes(MemberFace face)
         }
 
         var text = context.Request.Query["offset"];
-        if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var offset) || offset == 0)
+        var isCursor = TopicCursor.TryParse(text, out var cursor);
+        var offset = cursor.Next - 1;
+        if ((!isCursor && !TopicCursor.TryParseNumber(text, out offset)) || offset == 0)
         {
             Problem
-                .Invalid($"offset is {Quoted.Text(text)}; allowed: a whole number from 1 to {long.MaxValue}.")
+                .Invalid(
+                    $"offset is {Quoted.Text(text)}; allowed: a cursor, or a whole number from 1 to {long.MaxValue}."
+                )
                 .Write(context.Response);
             return;
         }
@@ -122,8 +131,11 @@ internal sealed class CheckpointRoutes(MemberFace face)
             return;
         }
 
-        outcome = CheckpointUpload.IsGood(outcome) ? await upload.SealAsync(offset) : outcome;
-        if (await face.ResultOfAsync(context, new SealCheckpointCommand(name, 0, 0, offset), outcome) is not null)
+        outcome = CheckpointUpload.IsGood(outcome) ? await upload.SealAsync(offset, cursor.Topic) : outcome;
+        if (
+            await face.ResultOfAsync(context, new SealCheckpointCommand(name, 0, 0, offset, cursor.Topic), outcome)
+            is not null
+        )
         {
             context.Response.StatusCode = StatusCodes.Status204NoContent;
         }

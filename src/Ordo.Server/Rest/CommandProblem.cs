@@ -9,6 +9,13 @@ internal static class CommandProblem
     public static Problem Of(in CommandResult result, Command command) =>
         result.Status switch
         {
+            CommandStatus.NotFound
+                when command is MoveReaderCommand { Id: not 0 } or SealCheckpointCommand { Id: not 0 } => new(
+                StatusCodes.Status404NotFound,
+                "unknown-topic",
+                $"The cursor belongs to a topic '{((TopicCommand)command).Topic}' that was since removed, recreated or "
+                    + "restored. Read the topic again to get a current cursor."
+            ),
             CommandStatus.NotFound when command is TopicCommand topic => UnknownTopic(topic.Topic),
             CommandStatus.NotFound when command is SetAccessCommand set => new(
                 StatusCodes.Status404NotFound,
@@ -112,6 +119,12 @@ internal static class CommandProblem
             CommandStatus.TopicsFull => Problem.NotDone(
                 "topics-full",
                 "There is no room left for topics, and no message that may go. Give a topic limits, remove one, or raise topics:maxBytes."
+            ),
+            CommandStatus.NoMessage when command is MoveReaderCommand { Next: > 0 } beyond => new(
+                StatusCodes.Status404NotFound,
+                "no-message",
+                $"Offset {beyond.Next} is beyond the end of the topic '{beyond.Topic}'. Move the consumer no further "
+                    + "than the offset that the next message will get."
             ),
             CommandStatus.NoMessage when command is MoveReaderCommand move => new(
                 StatusCodes.Status404NotFound,
@@ -240,14 +253,18 @@ internal static class CommandProblem
     public static Problem UnknownSequence(string name) =>
         new(StatusCodes.Status404NotFound, "unknown-sequence", $"There is no sequence '{name}'.");
 
-    public static Problem HistoryGone(TopicPage page, string topic) =>
-        new(
-            StatusCodes.Status410Gone,
-            "history-gone",
-            page.Checkpoint > 0
-                ? $"These messages of the topic '{topic}' are gone. Load the checkpoint of offset {page.Checkpoint}, and go on from {page.Next.Next}."
-                : $"These messages of the topic '{topic}' are gone. Go on from {page.Next.Next}."
-        );
+    public static Problem HistoryGone(TopicPage page, string topic)
+    {
+        var cause = page.Error switch
+        {
+            CursorError.OtherTopic => $"The topic '{topic}' was recreated or restored after this cursor was issued.",
+            CursorError.BeyondEnd =>
+                $"The offset is beyond the end of the topic '{topic}', which may have been recreated or restored.",
+            _ => $"The topic '{topic}' no longer has these messages.",
+        };
+        var action = page.Checkpoint > 0 ? $"Load the checkpoint of offset {page.Checkpoint}, and go on" : "Go on";
+        return new(StatusCodes.Status410Gone, "history-gone", $"{cause} {action} from offset {page.Next.Next}.");
+    }
 
     public static Problem UnknownTopic(string name) =>
         new(StatusCodes.Status404NotFound, "unknown-topic", $"There is no topic '{name}'.");

@@ -14,7 +14,7 @@ internal static class MessageJson
         "application/x-www-form-urlencoded",
     ]; // The last one is what curl says.
 
-    public static void Write(Utf8JsonWriter writer, in StoredMessage message)
+    public static void Write(Utf8JsonWriter writer, ulong topic, in StoredMessage message)
     {
         writer.WriteStartObject();
         writer.WriteNumber("offset", message.Offset);
@@ -29,7 +29,15 @@ internal static class MessageJson
             writer.WriteBase64String("base64", message.Data.Span);
         }
 
+        writer.WriteString("next", TopicCursor.Format(new TopicPlace(topic, message.Offset + 1)));
         writer.WriteEndObject();
+    }
+
+    /// <summary>Writes the cursor at which a read continues, and its offset for display.</summary>
+    public static void WriteNext(Utf8JsonWriter writer, in TopicPlace next)
+    {
+        writer.WriteString("next", TopicCursor.Format(next));
+        writer.WriteNumber("nextOffset", next.Next);
     }
 
     private static bool IsTextual(string type)

@@ -9,19 +9,12 @@ namespace Ordo.Server.Rest;
 /// </summary>
 internal static class MessageProblem
 {
-    public static void Write(HttpResponse response, string topic, TopicPage page)
-    {
-        var way = page.Checkpoint > 0 ? $"Load the checkpoint of offset {page.Checkpoint}, and go on" : "Go on";
-        new Problem(
-            StatusCodes.Status410Gone,
-            "history-gone",
-            $"The topic '{topic}' no longer has these messages. {way} from offset {page.Next.Next}."
-        ).Write(response, writer => WriteMembers(writer, page));
-    }
+    public static void Write(HttpResponse response, string topic, TopicPage page) =>
+        CommandProblem.HistoryGone(page, topic).Write(response, writer => WriteMembers(writer, page));
 
     public static void WriteMembers(Utf8JsonWriter writer, TopicPage page)
     {
         writer.WriteNumber("checkpoint", page.Checkpoint);
-        writer.WriteNumber("next", page.Next.Next);
+        MessageJson.WriteNext(writer, page.Next);
     }
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 using Ordo.State;
@@ -20,8 +19,6 @@ internal sealed record MessageQuery(string Topic, TopicPlace From, string? Reade
 
     private static readonly (string Letters, int Ms)[] Units = [("ms", 1), ("s", 1000), ("m", 60_000)];
 
-    public static string EventId(in TopicPlace place) => $"{place.Topic}-{place.Next}";
-
     public static bool TryRead(HttpRequest request, string topic, out MessageQuery query, out Problem problem)
     {
         var (given, last) = (request.Query, request.Headers[LastEventHeader]);
@@ -29,8 +26,8 @@ internal sealed record MessageQuery(string Topic, TopicPlace From, string? Reade
         var (limit, waitMs) = (0, 0);
         var reader = given["as"].Count == 0 ? null : given["as"].ToString();
         var wrong =
-            !TryOffset(given["from"], ref place)
-                ? $"from is {Quoted.Text(given["from"])}; allowed: an offset, a whole number from 1 to {long.MaxValue}."
+            !TryFrom(given["from"], ref place)
+                ? $"from is {Quoted.Text(given["from"])}; allowed: the cursor 'next' of an earlier response, or an offset from 1 to {long.MaxValue}."
             : !TryEventId(last, ref place)
                 ? $"{LastEventHeader} is {Quoted.Text(last)}; allowed: the id of an event of this topic."
             : !NamedList<TopicView>.TryLimit(given["limit"], out limit)
@@ -44,46 +41,33 @@ internal sealed record MessageQuery(string Topic, TopicPlace From, string? Reade
         return wrong is null;
     }
 
-    private static bool TryOffset(StringValues text, ref TopicPlace place)
+    private static bool TryFrom(StringValues text, ref TopicPlace place)
     {
-        var offset = 0L;
-        var isGood = text.Count == 0 || (TryNumber(text, out offset) && offset > 0);
-        place = new TopicPlace(0, offset);
-        return isGood;
+        if (TopicCursor.TryParseNumber(text, out var offset))
+        {
+            place = new TopicPlace(0, offset);
+            return offset > 0;
+        }
+
+        return text.Count == 0 || TopicCursor.TryParse(text, out place);
     }
 
     /// <summary>
     /// Goes on behind the last event, whatever the address says: who opens a stream again sends it as it was.
     /// </summary>
-    private static bool TryEventId(StringValues text, ref TopicPlace place)
-    {
-        if (text.Count == 0)
-        {
-            return true;
-        }
-
-        var parts = text.ToString().Split('-');
-        if (
-            parts.Length != 2
-            || !TryNumber(parts[0], out var topic)
-            || topic == 0
-            || !TryNumber(parts[1], out var offset)
-            || offset == long.MaxValue
-        )
-        {
-            return false;
-        }
-
-        place = new TopicPlace((ulong)topic, offset + 1);
-        return true;
-    }
+    private static bool TryEventId(StringValues text, ref TopicPlace place) =>
+        text.Count == 0 || TopicCursor.TryParse(text, out place);
 
     private static bool TryWait(StringValues text, out int ms)
     {
         ms = 0;
         var wait = text.ToString();
         var unit = Array.Find(Units, unit => wait.EndsWith(unit.Letters, StringComparison.Ordinal));
-        if (unit.Ms == 0 || !TryNumber(wait[..^unit.Letters.Length], out var count) || count > MaxWaitMs / unit.Ms)
+        if (
+            unit.Ms == 0
+            || !TopicCursor.TryParseNumber(wait[..^unit.Letters.Length], out var count)
+            || count > MaxWaitMs / unit.Ms
+        )
         {
             return text.Count == 0;
         }
@@ -91,7 +75,4 @@ internal sealed record MessageQuery(string Topic, TopicPlace From, string? Reade
         ms = (int)count * unit.Ms;
         return true;
     }
-
-    private static bool TryNumber(string? text, out long number) =>
-        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
 }

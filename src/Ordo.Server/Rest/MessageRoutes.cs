@@ -49,6 +49,7 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
             );
         routes
             .MapGet("/v1/topics/{name}/messages", ReadAsync)
+            .WithMetadata(_events)
             .As(
                 ReadAsync,
                 "topics",
@@ -57,8 +58,9 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
                 name,
                 Describe.InQuery(
                     "from",
-                    Schemas.Positive,
-                    "The offset to begin with. Without it: the kept place of the reader, or the first message that is kept."
+                    Schemas.CursorOrOffset,
+                    "To continue a read, the cursor 'next' of an earlier response. To begin one, an offset. The "
+                        + "default is the consumer's stored offset, or else the first retained message."
                 ),
                 Describe.InQuery(
                     "limit",
@@ -83,7 +85,7 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
                 ),
                 Describe.Answers(
                     200,
-                    "The messages, and where to go on; none when the offset is not there yet.",
+                    "The messages, and the cursor at which to continue. There are none at the end of the topic.",
                     Schemas.MessagePage
                 ),
                 Describe.OrAs(
@@ -192,19 +194,13 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
         {
             problem.Write(context.Response);
         }
-        else if (
-            await face.ReadAsync(context, state => Find(state, query)) is { } found
-            && await KeepPlaceAsync(context, query, found)
-        )
+        else if (await FindAsync(context, query) is { } found && await KeepPlaceAsync(context, query, found))
         {
-            if (
-                found.Page is not { Kind: TopicPageKind.Unknown }
-                && context
-                    .Request.Headers.Accept.ToString()
-                    .Contains(MessageEvents.ContentType, StringComparison.OrdinalIgnoreCase)
-            )
+            var isRemoved = found.Page is { Kind: TopicPageKind.Unknown } && !found.Place.IsStartOfAnyTopic;
+            if (MessageEvents.IsRequested(context) && !isRemoved)
             {
-                await _events.SendAsync(context, name, found.Place);
+                var sendsCursor = found.Page is null && query.From.Topic == 0;
+                await _events.SendAsync(context, name, found.Place, sendsCursor);
             }
             else if ((found.Page ?? await WaitAsync(context, query, found.Place)) is { } page)
             {
@@ -213,9 +209,26 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
         }
     }
 
+    /// <summary>Reads the first page. Returns null after it has written a problem.</summary>
+    private async Task<Found?> FindAsync(HttpContext context, MessageQuery query)
+    {
+        var found = await face.ReadAsync(context, state => Find(state, query));
+        var mayBeAhead =
+            found?.Page is { Kind: TopicPageKind.Unknown } or { Error: CursorError.OtherTopic or CursorError.BeyondEnd }
+            && !query.From.IsStartOfAnyTopic;
+        if (!mayBeAhead || context.Request.Query["read"] != "local")
+        {
+            return found;
+        }
+
+        // The cursor may come from a member that is ahead of this one, so only current state can reject it.
+        var current = await face.Host.ReadAsync(state => Find(state, query), local: false, face.Deadline);
+        return MemberFace.ValueOf(context, current);
+    }
+
     private static Found Find(OrdoState state, MessageQuery query)
     {
-        var place = query.From;
+        var place = state.Topics.Bind(query.Topic, query.From);
         if (place.Next == 0 && state.Topics.Find(query.Topic) is { } topic)
         {
             place = new TopicPlace(
@@ -237,7 +250,7 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
         || found.Page is { Kind: not TopicPageKind.Messages }
         || await face.SubmitAsync(
             context,
-            new MoveReaderCommand(query.Topic, query.Reader, query.From.Next, Id: query.From.Topic),
+            new MoveReaderCommand(query.Topic, query.Reader, found.Place.Next, Id: found.Place.Topic),
             session: null
         )
             is not null;
@@ -303,11 +316,11 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
                 writer.WriteStartArray("messages");
                 foreach (var message in page.Messages)
                 {
-                    MessageJson.Write(writer, message);
+                    MessageJson.Write(writer, page.Topic, message);
                 }
 
                 writer.WriteEndArray();
-                writer.WriteNumber("next", page.Next.Next);
+                MessageJson.WriteNext(writer, page.Next);
             });
         }
     }

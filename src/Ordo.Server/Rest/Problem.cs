@@ -25,6 +25,11 @@ internal readonly record struct Problem(int Status, string Code, string Detail)
     /// </summary>
     public void Write(HttpResponse response, Action<Utf8JsonWriter>? more = null)
     {
+        if (MessageEvents.TryWriteRetry(response, this))
+        {
+            return;
+        }
+
         response.StatusCode = Status;
         if (Status == StatusCodes.Status503ServiceUnavailable)
         {

@@ -11,7 +11,8 @@ internal static class TopicBody
 {
     private const string Allowed =
         "The body must be a JSON object with at most maxMessages, maxBytes and maxAgeMs, whole numbers, and onlyCovered, true or false, each once.";
-    private const string AllowedInPlace = "The body must be a JSON object with next, a whole number, and nothing else.";
+    private const string AllowedInPlace =
+        "The body must be a JSON object with next, a cursor or an offset, and nothing else.";
 
     private static readonly string[] Names = ["maxMessages", "maxBytes", "maxAgeMs", "onlyCovered"];
     private static readonly string[] NamesInPlace = ["next"];
@@ -32,9 +33,9 @@ internal static class TopicBody
     public static BodyReader<MoveReaderCommand> PlaceOf(string reader) =>
         (string name, ReadOnlySequence<byte> json, out MoveReaderCommand command, out Problem problem) =>
         {
-            long? next = null;
-            var isGood = JsonObject.TryRead(json, NamesInPlace, JsonObject.TryTakeWhole, ref next) && next.HasValue;
-            command = new MoveReaderCommand(name, reader, next ?? 0, Back: true);
+            TopicPlace? next = null;
+            var isGood = JsonObject.TryRead(json, NamesInPlace, TryParseNext, ref next) && next.HasValue;
+            command = new MoveReaderCommand(name, reader, next?.Next ?? 0, Back: true, next?.Topic ?? 0);
             return IsAllowed(
                 isGood ? TopicRules.CheckOffset(command.Next) ?? command.Check() : AllowedInPlace,
                 out problem
@@ -51,6 +52,20 @@ internal static class TopicBody
         command = with;
         var isGood = json.IsEmpty || JsonObject.TryRead(json, Names, TryTake, ref command);
         return IsAllowed(isGood ? command.Check() : Allowed, out problem);
+    }
+
+    private static bool TryParseNext(int name, in Utf8JsonReader reader, ref TopicPlace? next)
+    {
+        if (JsonObject.TryWhole(reader, out var offset))
+        {
+            next = new TopicPlace(0, offset);
+        }
+        else if (JsonObject.TryText(reader, out var text) && TopicCursor.TryParse(text, out var cursor))
+        {
+            next = cursor;
+        }
+
+        return next.HasValue;
     }
 
     private static bool IsAllowed(string? wrong, out Problem problem)

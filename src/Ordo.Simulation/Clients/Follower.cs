@@ -46,6 +46,8 @@ internal abstract class Follower(World world, int number, string topic) : Client
 
     private void Seen(TopicPlace from, TopicPage? page)
     {
+        // A local read on a member that is behind finds the cursor beyond the end. The messages will still arrive.
+        page = page is { Error: CursorError.BeyondEnd } ? null : page;
         if (page is { Kind: TopicPageKind.Messages })
         {
             World.Counters.MessagesRead += page.Messages.Count;

@@ -63,7 +63,7 @@ internal sealed class Replica(World world, int number) : Follower(world, number,
 
         // Only from the first checkpoint on may the topic have limits: before, they would let go what no replica has
         // seen.
-        Order(new SealCheckpointCommand(Topic, upload, Parts, Place.Next - 1), () =>
+        Order(new SealCheckpointCommand(Topic, upload, Parts, Place.Next - 1, Place.Topic), () =>
         {
             World.Counters.Checkpoints++;
             Order(new SetTopicCommand(Topic, PickLimits(), Change: true), Think);

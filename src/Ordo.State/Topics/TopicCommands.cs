@@ -166,7 +166,9 @@ public sealed record CheckpointPartCommand(string Topic, ulong Upload, int Part,
 /// <summary>
 /// Makes the parts that came a checkpoint: a state that stands for all messages up to an offset (PROMISES 20).
 /// </summary>
-public sealed record SealCheckpointCommand(string Topic, ulong Upload, int Parts, long Offset) : TopicCommand(Topic)
+/// <param name="Id">The ID of the topic that the state was built from, or 0 for whichever topic has the name.</param>
+public sealed record SealCheckpointCommand(string Topic, ulong Upload, int Parts, long Offset, ulong Id = 0)
+    : TopicCommand(Topic)
 {
     internal override CommandKind Kind => CommandKind.SealCheckpoint;
 
@@ -181,5 +183,6 @@ public sealed record SealCheckpointCommand(string Topic, ulong Upload, int Parts
         writer.UInt64(Upload);
         writer.Var((ulong)Parts);
         writer.Var((ulong)Offset);
+        writer.Var(Id);
     }
 }

@@ -50,7 +50,7 @@ internal ref struct TopicRequest
                 CommandKind.SetTopic => request.ReadLimits(ref reader),
                 CommandKind.RemoveTopic => true,
                 CommandKind.MoveReader => request.ReadPlace(ref reader),
-                CommandKind.SkipMessage => request.ReadSkip(ref reader),
+                CommandKind.SkipMessage => request.ReadOffset(ref reader),
                 CommandKind.CheckpointPart => request.ReadPart(ref reader),
                 CommandKind.SealCheckpoint => request.ReadSeal(ref reader),
                 _ => false,
@@ -94,7 +94,7 @@ internal ref struct TopicRequest
             CommandKind.MoveReader => new MoveReaderCommand(name, Encoding.ASCII.GetString(Reader), Offset, Flag, Id),
             CommandKind.SkipMessage => new SkipMessageCommand(name, Offset, Id),
             CommandKind.CheckpointPart => new CheckpointPartCommand(name, Upload, Count, Content.ToArray()),
-            _ => new SealCheckpointCommand(name, Upload, Count, Offset),
+            _ => new SealCheckpointCommand(name, Upload, Count, Offset, Id),
         };
     }
 
@@ -142,16 +142,10 @@ internal ref struct TopicRequest
         return SequenceName.IsValid(Reader) && Offset >= 0;
     }
 
-    private bool ReadSkip(scoped ref ByteReader reader)
-    {
-        var isGood = ReadOffset(ref reader);
-        Id = reader.Var();
-        return isGood;
-    }
-
     private bool ReadOffset(scoped ref ByteReader reader)
     {
         Offset = (long)reader.Var();
+        Id = reader.Var();
         return Offset > 0;
     }
 

@@ -16,7 +16,14 @@ public sealed partial class TopicTable
 
     private Topic? _lastLoaded;
 
-    /// <summary>Reads on from a place. Null: there is nothing yet.</summary>
+    /// <summary>
+    /// Ties an offset without a topic ID to the topic that has the name now. A read does this before it waits, so that
+    /// it notices if the topic is replaced in the meantime.
+    /// </summary>
+    public TopicPlace Bind(string name, TopicPlace place) =>
+        place.Topic == 0 && _topics.TryGet(name, out var topic) ? place with { Topic = topic.Row.Id } : place;
+
+    /// <summary>Reads from a cursor. Returns null if the cursor is exactly at the end of the topic.</summary>
     public TopicPage? Read(string name, TopicPlace place, int limit = PageMessages)
     {
         if (!_topics.TryGet(name, out var topic))
@@ -26,17 +33,19 @@ public sealed partial class TopicTable
 
         var log = topic.Messages;
         place = place.Next == 0 ? place with { Next = log.First } : place;
-        if (place.Next < log.First || (place.Topic != 0 && place.Topic != topic.Row.Id))
+        var error = Validate(topic, place);
+        if (error != CursorError.None)
         {
             var checkpoint = topic.Checkpoints.Count > 0 ? topic.Checkpoints[^1].Offset : 0;
             return new TopicPage(TopicPageKind.HistoryGone, topic.Row.Id, [])
             {
                 Next = new TopicPlace(topic.Row.Id, Math.Max(checkpoint + 1, log.First)),
                 Checkpoint = checkpoint,
+                Error = error,
             };
         }
 
-        if (place.Next >= log.Next)
+        if (place.Next == log.Next)
         {
             return null;
         }
@@ -74,6 +83,15 @@ public sealed partial class TopicTable
     /// </summary>
     public IReadOnlyList<TopicView> List(string after, int limit) =>
         [.. _topics.After(after).Take(limit).Select(Shown)];
+
+    private static CursorError Validate(Topic topic, TopicPlace place) =>
+        place switch
+        {
+            _ when place.Topic != 0 && place.Topic != topic.Row.Id => CursorError.OtherTopic,
+            _ when place.Next < topic.Messages.First => CursorError.Trimmed,
+            _ when place.Next > topic.Messages.Next => CursorError.BeyondEnd,
+            _ => CursorError.None,
+        };
 
     private static TopicView Shown(Topic topic) =>
         new(

@@ -196,6 +196,11 @@ public sealed partial class TopicTable : IStateFeature
 
     private CommandStatus Move(Topic topic, in TopicRequest request)
     {
+        if (request.Offset > topic.Messages.Next)
+        {
+            return CommandStatus.NoMessage; // The consumer would skip messages that are not published yet.
+        }
+
         var name = Encoding.ASCII.GetString(request.Reader);
         var isKnown = topic.Readers.TryGetValue(name, out var next);
         if (

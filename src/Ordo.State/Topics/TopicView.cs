@@ -25,7 +25,11 @@ public sealed record TopicView(
 /// <summary>Where a reader goes on (PROMISES 19).</summary>
 /// <param name="Topic">The topic that the offset belongs to; 0 for whichever has the name.</param>
 /// <param name="Next">The offset; 0 for the first message that is kept.</param>
-public readonly record struct TopicPlace(ulong Topic, long Next);
+public readonly record struct TopicPlace(ulong Topic, long Next)
+{
+    /// <summary>Whether this is the start of whichever topic has the name, even of one that is created later.</summary>
+    public bool IsStartOfAnyTopic => Topic == 0 && Next <= 1;
+}
 
 /// <summary>What a read of a topic found: messages in a row, or why there are none.</summary>
 public sealed record TopicPage(TopicPageKind Kind, ulong Topic, IReadOnlyList<StoredMessage> Messages)
@@ -37,6 +41,24 @@ public sealed record TopicPage(TopicPageKind Kind, ulong Topic, IReadOnlyList<St
 
     /// <summary>When the history is gone: the offset of the newest checkpoint; 0 when there is none.</summary>
     public long Checkpoint { get; init; }
+
+    /// <summary>When the history is gone: what is wrong with the cursor.</summary>
+    public CursorError Error { get; init; }
+}
+
+/// <summary>Why a read cannot continue at a cursor.</summary>
+public enum CursorError
+{
+    None,
+
+    /// <summary>Retention has trimmed the message.</summary>
+    Trimmed,
+
+    /// <summary>The cursor has another topic ID, because the topic was recreated or restored.</summary>
+    OtherTopic,
+
+    /// <summary>The cursor is past messages that do not exist. Waiting there would skip them.</summary>
+    BeyondEnd,
 }
 
 public enum TopicPageKind
@@ -46,7 +68,7 @@ public enum TopicPageKind
     /// <summary>There is no such topic.</summary>
     Unknown,
 
-    /// <summary>Messages from the offset on were let go, or the topic is another one of the same name.</summary>
+    /// <summary>The read cannot continue at this cursor. <see cref="TopicPage.Error"/> says why.</summary>
     HistoryGone,
 }
 

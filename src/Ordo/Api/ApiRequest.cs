@@ -8,11 +8,6 @@ internal sealed record ApiRequest(string Method, string Path)
     /// <summary>The idempotency key.</summary>
     public string? Key { get; init; }
 
-    /// <summary>
-    /// The id of the last event that was read; null asks for messages from the beginning, or where the path says.
-    /// </summary>
-    public string? LastEvent { get; init; }
-
     public ApiBody Body { get; init; }
 
     /// <summary>Whether sending it twice does what sending it once does.</summary>

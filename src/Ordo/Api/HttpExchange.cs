@@ -110,11 +110,6 @@ internal static class HttpExchange
             text.Append("Idempotency-Key: ").Append(request.Key).Append("\r\n");
         }
 
-        if (request.LastEvent is not null)
-        {
-            text.Append("Last-Event-ID: ").Append(request.LastEvent).Append("\r\n");
-        }
-
         if (request.Body.Type is { Length: > 0 } type)
         {
             text.Append("Content-Type: ").Append(type).Append("\r\n");

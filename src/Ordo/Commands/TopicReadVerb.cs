@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using System.Text.Json;
 using Ordo.Api;
 using Ordo.CommandLine;
@@ -12,16 +13,23 @@ namespace Ordo.Commands;
 /// </summary>
 internal static class TopicReadVerb
 {
+    private static readonly TimeSpan TopicPollInterval = TimeSpan.FromMilliseconds(250);
+
     public static Verb Create()
     {
         var name = NameArgument.OfTopic("The topic.");
-        var from = VerbOptions.Number(
-            "--from",
-            "The offset to begin with; the first message that is kept, when it is not given.",
-            1,
-            long.MaxValue
-        );
-        var follow = new Option<bool>("--follow") { Description = "Go on with messages as they come, until Ctrl-C." };
+        var from = new Option<string>("--from")
+        {
+            Description =
+                "The offset to begin with, or the cursor 'next' that --json printed with a message. Unlike an offset, "
+                + "a cursor is rejected if the topic was recreated or restored. Default: the first retained message.",
+            HelpName = "OFFSET|CURSOR",
+            CustomParser = VerbOptions.Checked(CheckFrom),
+        };
+        var follow = new Option<bool>("--follow")
+        {
+            Description = "Wait for the topic and for new messages, until Ctrl-C.",
+        };
         var reader = new Option<string>("--as")
         {
             Description =
@@ -62,16 +70,15 @@ internal static class TopicReadVerb
     /// <summary>
     /// Reads page by page. Each request says where it goes on, so it does not matter which member answers it.
     /// </summary>
-    private static void Read(ApiClient client, Plan plan, long? from)
+    private static void Read(ApiClient client, Plan plan, string? from)
     {
-        var topic = client.Send(new ApiRequest("GET", $"/v1/topics/{plan.Topic}"));
-        var (id, last) = (topic.Number("id"), topic.Number("last"));
+        var last = GetTopic(client, plan.Topic, waits: plan.Follows && from is null or "1").Number("last");
         using var output = StandardOutput.OpenBuffered();
         var request = plan.Request(from);
-        var (next, isOver) = (0L, false);
+        var (hasRead, isOver) = (false, false);
         while (!isOver)
         {
-            if (Send(client, request, isPatient: plan.Follows && next > 0) is not { } page)
+            if (Send(client, request, isPatient: plan.Follows && hasRead) is not { } page)
             {
                 continue;
             }
@@ -79,17 +86,53 @@ internal static class TopicReadVerb
             var messages = page.List("messages").ToList();
             messages.ForEach(message => output.WriteLine(plan.Json ? message.GetRawText() : Line(message)));
             output.Flush();
-            next = page.Number("next");
-
-            // Another topic of the same name has offsets too: only the id tells that they are not those of before.
-            request = plan.Request(next) with { LastEvent = $"{id}-{next - 1}" };
-            isOver = !plan.Follows && (messages.Count == 0 || next > last);
+            request = plan.Request(page.Text("next"));
+            hasRead = true;
+            isOver = !plan.Follows && (messages.Count == 0 || page.Number("nextOffset") > last);
         }
 
         if (plan.Reader is not null)
         {
             client.Send(request); // It keeps the place; what comes with the answer is for the next call.
         }
+    }
+
+    private static JsonElement GetTopic(ApiClient client, string name, bool waits)
+    {
+        for (var isFirstAttempt = true; ; isFirstAttempt = false)
+        {
+            try
+            {
+                var request = new ApiRequest("GET", $"/v1/topics/{name}");
+                if (Send(client, request, isPatient: !isFirstAttempt) is { } topic)
+                {
+                    return topic;
+                }
+            }
+            catch (RefusedException rejected) when (waits && rejected.Code == "unknown-topic")
+            {
+                if (isFirstAttempt)
+                {
+                    ErrorLine.Tell($"The topic '{name}' does not exist yet. Waiting for it.");
+                }
+
+                Thread.Sleep(TopicPollInterval);
+            }
+        }
+    }
+
+    private static string? CheckFrom(string? text)
+    {
+        var isValid = text?.Split('-') switch
+        {
+            [var offset] => IsNumber(offset, least: 1),
+            [var topic, var offset] => IsNumber(topic, least: 1) && IsNumber(offset, least: 0),
+            _ => false,
+        };
+        return isValid ? null : $"Use an offset from 1 to {long.MaxValue}, or a cursor that --json printed.";
+
+        static bool IsNumber(string digits, long least) =>
+            long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= least;
     }
 
     /// <summary>Sends a request; null when no member answered and another attempt is due.</summary>
@@ -113,7 +156,7 @@ internal static class TopicReadVerb
     {
         private const string Wait = "4s"; // Less than the client gives a server to answer.
 
-        public ApiRequest Request(long? from) =>
+        public ApiRequest Request(string? from) =>
             new(
                 "GET",
                 $"/v1/topics/{Topic}/messages?limit=1000"

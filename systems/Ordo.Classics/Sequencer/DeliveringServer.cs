@@ -41,9 +41,13 @@ internal sealed class DeliveringServer(ITopic ids, int port, Action<string> prin
         var from = (IPEndPoint)sequencer.RemoteEndPoint!;
         try
         {
-            var last = (await ids.GetAsync(cancellationToken: sequencer.ConnectionClosed))?.Last ?? 0;
+            var topic = await ids.GetAsync(cancellationToken: sequencer.ConnectionClosed);
+            var last = topic?.Last ?? 0;
             Tell(last);
-            await using var delivered = ids.ReadAsync(last + 1, sequencer.ConnectionClosed)
+            await using var delivered = ids.ReadAsync(
+                    new TopicPlace(last + 1, topic?.Id ?? 0),
+                    sequencer.ConnectionClosed
+                )
                 .GetAsyncEnumerator(sequencer.ConnectionClosed);
             while (true)
             {

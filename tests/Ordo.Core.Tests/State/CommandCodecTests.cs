@@ -95,7 +95,10 @@ public sealed class CommandCodecTests
             "35" + "0161" + "0900000000000000" + "01" + "020506",
             new CheckpointPartCommand("a", 9, 1, new byte[] { 5, 6 })
         );
-        AssertTopicBytes("36" + "0161" + "0900000000000000" + "02" + "07", new SealCheckpointCommand("a", 9, 2, 7));
+        AssertTopicBytes(
+            "36" + "0161" + "0900000000000000" + "02" + "07" + "05",
+            new SealCheckpointCommand("a", 9, 2, 7, Id: 5)
+        );
     }
 
     [Fact]

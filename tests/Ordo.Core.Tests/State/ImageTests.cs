@@ -303,7 +303,7 @@ public sealed class ImageTests
         );
         driver.Apply(publish);
         driver.Apply(new SetTopicCommand("ab", new TopicLimits(5, 600, 7000), Change: true));
-        driver.Apply(new MoveReaderCommand("ab", "r", 9));
+        driver.Apply(new MoveReaderCommand("ab", "r", 3));
         driver.Apply(new SkipMessageCommand("ab", 2));
         driver.Apply(new CheckpointPartCommand("ab", 7, 0, "y"u8.ToArray()));
         driver.Apply(new SealCheckpointCommand("ab", 7, 1, 1));
@@ -363,7 +363,7 @@ public sealed class ImageTests
                 + "0B"
                 + "0C"
                 + "0172"
-                + "0900000000000000"
+                + "0300000000000000"
                 + "09"
                 + "0D"
                 + "0200000000000000"

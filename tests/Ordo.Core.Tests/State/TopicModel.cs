@@ -250,6 +250,11 @@ internal sealed class TopicModel(StateLimits limits)
 
     private CommandStatus Move(Topic topic, MoveReaderCommand move)
     {
+        if (move.Next > topic.Last + 1)
+        {
+            return CommandStatus.NoMessage;
+        }
+
         var before = topic.Readers.GetValueOrDefault(move.Reader);
         if (move.Next == 0)
         {

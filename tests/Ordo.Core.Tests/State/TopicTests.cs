@@ -287,8 +287,46 @@ public sealed class TopicTests
         page = _topics.State.Topics.Read("t", page.Next, limit: 2)!;
         Assert.Equal((3, 4), (Assert.Single(page.Messages).Offset, page.Next.Next));
         Assert.Null(_topics.State.Topics.Read("t", page.Next));
-        Assert.Null(_topics.Read(100));
         Assert.Equal(TopicPageKind.Unknown, _topics.State.Topics.Read("u", new TopicPlace(0, 1))!.Kind);
+    }
+
+    [Fact]
+    public void A_cursor_beyond_the_end_is_rejected_for_reads_and_acknowledgments()
+    {
+        _topics.Publish("a", "b");
+        Assert.Null(_topics.Read(3));
+        var page = _topics.Read(4)!;
+        Assert.Equal((TopicPageKind.HistoryGone, CursorError.BeyondEnd, 1), (page.Kind, page.Error, page.Next.Next));
+        Assert.Equal(CommandStatus.NoMessage, _topics.Refused(new MoveReaderCommand("t", "r", 4)));
+        Assert.Equal(CommandStatus.NoMessage, _topics.Refused(new MoveReaderCommand("t", "r", 4, Back: true)));
+        Assert.Equal(CommandStatus.Ok, _topics.Apply(new MoveReaderCommand("t", "r", 3)).Status);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_cursor_from_before_a_recreation_or_restore_is_rejected_everywhere(bool restores)
+    {
+        _topics.Publish("a", "b");
+        var cursor = _topics.State.Topics.Bind("t", new TopicPlace(0, 3));
+        if (restores)
+        {
+            _topics.State.BeginAnew([1], nowMs: 1_800_000_000_000);
+        }
+        else
+        {
+            _topics.Apply(new RemoveTopicCommand("t"));
+        }
+
+        var driver = new Driver(_topics.State);
+        driver.Apply(new PublishCommand("t", [new(new byte[1]), new(new byte[1]), new(new byte[1])]));
+        Assert.Equal(CursorError.OtherTopic, driver.State.Topics.Read("t", cursor)!.Error);
+        Assert.Equal(CommandStatus.NotFound, driver.Apply(new MoveReaderCommand("t", "r", 3, Id: cursor.Topic)).Status);
+        driver.Apply(new CheckpointPartCommand("t", 9, 0, new byte[5]));
+        Assert.Equal(
+            CommandStatus.NotFound,
+            driver.Apply(new SealCheckpointCommand("t", 9, 1, 2, cursor.Topic)).Status
+        );
     }
 
     [Fact]

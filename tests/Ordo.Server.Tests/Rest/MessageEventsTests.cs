@@ -29,7 +29,11 @@ public sealed class MessageEventsTests
         var first = await stream.NextAsync();
         Assert.Equal($"id: {id}-1", first[0]);
         Assert.Contains("""{"offset":1,"time":""", first[1], StringComparison.Ordinal);
-        Assert.EndsWith(""","type":"text/plain","data":"one\ntwo"}""", first[1], StringComparison.Ordinal);
+        Assert.EndsWith(
+            $$""","type":"text/plain","data":"one\ntwo","next":"{{id}}-1"}""",
+            first[1],
+            StringComparison.Ordinal
+        );
         var next = stream.NextAsync();
         await api.SendAsync("POST", "/v1/topics/live/messages?lines=true", "2\n3", "text/plain");
         Assert.Equal($"id: {id}-2", (await next)[0]);
@@ -52,7 +56,11 @@ public sealed class MessageEventsTests
         await api.SendAsync("POST", "/v1/topics/short/messages?lines=true", "1\n2\n3", "text/plain");
         using var stream = await EventReader.OpenAsync(api, "/v1/topics/short/messages?from=1");
         var gone = await stream.NextAsync();
-        Assert.Equal(["event: history-gone", """data: {"checkpoint":0,"next":3}"""], [gone[0], gone[2]]);
+        var id = (await api.GetAsync("/v1/topics/short")).Json["id"];
+        Assert.Equal(
+            ["event: history-gone", $"id: {id}-2", $$"""data: {"checkpoint":0,"next":"{{id}}-2","nextOffset":3}"""],
+            gone
+        );
         Assert.Empty(await stream.NextAsync());
 
         using var again = await EventReader.OpenAsync(
@@ -63,8 +71,67 @@ public sealed class MessageEventsTests
         Assert.Contains("\"data\":\"3\"", (await again.NextAsync())[1], StringComparison.Ordinal);
         await api.DeleteAsync("/v1/topics/short");
         Assert.Empty(await again.NextAsync());
-        var unknown = await api.SendAsync("GET", "/v1/topics/short/messages", headers: ("Accept", "text/event-stream"));
+        var unknown = await api.SendAsync(
+            "GET",
+            "/v1/topics/short/messages",
+            headers: [("Accept", "text/event-stream"), ("Last-Event-ID", $"{id}-3")]
+        );
         Assert.Equal((HttpStatusCode.NotFound, "unknown-topic"), (unknown.Status, unknown.Code));
+    }
+
+    [Fact]
+    public async Task A_stream_waits_for_a_topic_that_does_not_exist_yet()
+    {
+        await using var cluster = new Cluster(1);
+        await cluster.StartAsync(1);
+        var api = cluster.Api(1);
+        using var stream = await EventReader.OpenAsync(api, "/v1/topics/later/messages");
+        await api.SendAsync("POST", "/v1/topics/later/messages", "one", "text/plain");
+        Assert.Contains("\"data\":\"one\"", (await stream.NextAsync())[1], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_stream_identifies_its_topic_before_the_first_message()
+    {
+        await using var cluster = new Cluster(1);
+        await cluster.StartAsync(1);
+        var api = cluster.Api(1);
+        await api.SendAsync("POST", "/v1/topics/t/messages", "old", "text/plain");
+        using var stream = await EventReader.OpenAsync(api, "/v1/topics/t/messages?from=2");
+        var id = Assert.Single(await stream.NextAsync())["id: ".Length..];
+
+        await api.DeleteAsync("/v1/topics/t");
+        await api.SendAsync("POST", "/v1/topics/t/messages?lines=true", "1\n2", "text/plain");
+        using var again = await EventReader.OpenAsync(api, "/v1/topics/t/messages?from=2", id);
+        Assert.Equal("event: history-gone", (await again.NextAsync())[0]);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("a-token-that-is-long-enough-for-an-admin")] // The access check then needs a quorum, too.
+    public async Task Without_a_quorum_a_stream_makes_the_browser_reconnect(string firstAdmin)
+    {
+        await using var cluster = new Cluster(2)
+        {
+            With = options => options with { Deadline = TimeSpan.FromMilliseconds(50), FirstAdmin = firstAdmin },
+        };
+        await using var server = cluster.Build(1);
+        await server.StartAsync(TestContext.Current.CancellationToken);
+        var api = cluster.Api(1);
+        (string, string)[] headers = [("Authorization", $"Bearer {firstAdmin}"), ("Last-Event-ID", "1-1")];
+
+        var stream = await api.SendAsync(
+            "GET",
+            "/v1/topics/t/messages",
+            headers: [.. headers, ("Accept", "text/event-stream")]
+        );
+        Assert.Equal((HttpStatusCode.OK, "text/event-stream"), (stream.Status, stream.Type));
+        Assert.StartsWith("retry: 1000\n", stream.Text, StringComparison.Ordinal);
+
+        var page = await api.SendAsync("GET", "/v1/topics/t/messages", headers: headers);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, page.Status);
+        var ready = await api.SendAsync("GET", "/health/ready", headers: ("Accept", "text/event-stream"));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, ready.Status);
     }
 
     [Fact]

@@ -80,7 +80,7 @@ public sealed partial class TopicRoutesTests(OneMember member) : IClassFixture<O
     [Fact]
     public async Task A_reader_is_moved_forth_and_back_by_hand_and_forgotten()
     {
-        await _api.PutAsync("/v1/topics/read", "{}");
+        await _api.SendAsync("POST", "/v1/topics/read/messages?lines=true", "1\n2\n3\n4\n5\n6");
         Assert.Equal(
             HttpStatusCode.NoContent,
             (await _api.PutAsync("/v1/topics/read/readers/mailer", """{"next":7}""")).Status
@@ -96,7 +96,7 @@ public sealed partial class TopicRoutesTests(OneMember member) : IClassFixture<O
     }
 
     [Theory]
-    [InlineData("{}", "The body must be a JSON object with next, a whole number, and nothing else.")]
+    [InlineData("{}", "The body must be a JSON object with next, a cursor or an offset, and nothing else.")]
     [InlineData("""{"next":0}""", "An offset must be 1 to 9223372036854775807.")]
     public async Task A_reader_goes_only_to_an_offset(string body, string detail) =>
         Assert.Equal(detail, (string?)(await _api.PutAsync("/v1/topics/read/readers/mailer", body)).Json["detail"]);
