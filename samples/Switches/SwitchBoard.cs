@@ -10,7 +10,7 @@ internal sealed record Switched(string Name, bool On);
 /// </summary>
 internal sealed class SwitchBoard : IReplicated<Switched, bool>
 {
-    public HashSet<string> On { get; init; } = [];
+    public HashSet<string> On { get; } = [];
 
     /// <summary>
     /// Gives whether the feature was on before. The same commands must do the same everywhere: no clock, no chance, no

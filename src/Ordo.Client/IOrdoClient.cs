@@ -27,7 +27,9 @@ public interface IOrdoClient : IAsyncDisposable
     /// <summary>A topic by its name; nothing is asked of the cluster.</summary>
     /// <remarks>The topic need not exist: its first message creates it.</remarks>
     /// <param name="name">1 to 200 characters out of <c>A-Z a-z 0-9 . _ : -</c>.</param>
-    /// <param name="mustExist">Whether a message for an unknown topic is refused instead of creating it.</param>
+    /// <param name="mustExist">
+    /// Whether an unknown topic is an error. By default, publishing creates the topic and reading waits for it.
+    /// </param>
     /// <exception cref="ArgumentException">That is no name of a topic.</exception>
     ITopic Topic(string name, bool mustExist = false);
 

@@ -13,7 +13,7 @@ namespace Ordo.Client;
 /// It connects with the first call, to one member, finds the others by itself, and goes on with another one when that
 /// fails; what was under way then is asked again within its session, so that it is done once.
 /// </remarks>
-public sealed class OrdoClient : IOrdoClient, IDisposable
+public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
 {
     private readonly ClientSettings _settings;
     private readonly RequestPool _pool = new();
@@ -46,6 +46,9 @@ public sealed class OrdoClient : IOrdoClient, IDisposable
     internal LaneSet Lanes { get; }
     internal Calls Calls { get; }
     internal SessionWrites Writes { get; }
+    internal ReplicaRegistry Replicas { get; } = new();
+
+    ReplicaRegistry IReplicaOwner.Replicas => Replicas;
 
     /// <inheritdoc/>
     public ISequence Sequence(string name, bool mustExist = false)

@@ -72,9 +72,17 @@ public enum OrdoRefusal
 
     /// <summary>The sequence has given no such number.</summary>
     NoNumber = 15,
+
+    /// <summary>
+    /// A replica's command was already submitted with this idempotency key, and its result is no longer available.
+    /// </summary>
+    ResultExpired = 16,
 }
 
-/// <summary>The messages that a reader asked for were let go, or the topic was removed and created again.</summary>
+/// <summary>
+/// A read cannot continue at its cursor. The messages were trimmed, the topic was recreated or restored, or the offset
+/// is beyond the end of the topic.
+/// </summary>
 /// <param name="checkpoint">See <see cref="Checkpoint"/>.</param>
 /// <param name="next">See <see cref="Next"/>.</param>
 /// <param name="message">A sentence that says what to do.</param>

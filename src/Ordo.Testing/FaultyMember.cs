@@ -32,7 +32,8 @@ internal sealed class FaultyMember(OrdoFaults faults, Func<MemberHost> host) : I
 
     public async Task<CommandOutcome> SubmitAsync(Command command, TimeSpan deadline)
     {
-        var fault = faults.Take();
+        // Replicas checkpoint in the background, which must not use up a fault that the test set for its next call.
+        var fault = command is CheckpointPartCommand or SealCheckpointCommand ? default : faults.Take();
         if (fault.Held is { } held)
         {
             await held.PassAsync();

@@ -2,9 +2,9 @@ namespace Ordo.Testing;
 
 /// <summary>What goes wrong with the calls of a test member.</summary>
 /// <remarks>
-/// Each call that takes ids, creates, changes or removes uses up one fault, in the order they were set; reads use none.
-/// It ends as it does in production when its whole time-out has passed, but at once. All methods may be called from any
-/// thread.
+/// Each call that takes ids, creates, changes or removes uses up one fault, in the order they were set. Reads and
+/// checkpoints use none. A call ends as it does in production when its whole time-out has passed, but at once. All
+/// methods may be called from any thread.
 /// </remarks>
 public sealed class OrdoFaults
 {

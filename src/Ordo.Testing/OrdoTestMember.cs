@@ -31,7 +31,7 @@ public sealed class OrdoTestMember : IAsyncDisposable
     private OrdoTestMember(OrdoTestOptions options)
     {
         _time = options.Time ?? new HandTime(OrdoTestOptions.Start);
-        Client = new MemberClient(new FaultyMember(Faults, () => _host), () => options.Timeout, TimeProvider.System);
+        Client = MemberClient.ForTests(new FaultyMember(Faults, () => _host), options.Timeout);
     }
 
     /// <summary>The client, to be given to what is tested.</summary>

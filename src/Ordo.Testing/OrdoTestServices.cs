@@ -41,7 +41,7 @@ public static class OrdoTestServices
                 var member = new FaultyMember(provider.GetRequiredService<OrdoFaults>(), () =>
                     program.Host ?? throw new InvalidOperationException("The program that is tested has not started.")
                 );
-                return new MemberClient(member, () => given.Timeout, TimeProvider.System);
+                return MemberClient.ForTests(member, given.Timeout);
             })
         );
         return services;

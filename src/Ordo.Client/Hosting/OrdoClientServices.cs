@@ -47,32 +47,44 @@ public static class OrdoClientServices
     /// Adds an <see cref="IReplica{TState}"/>: a state of your own that is the same in every process that adds it.
     /// </summary>
     /// <remarks>
-    /// It needs <c>AddOrdoClient()</c> or <c>AddOrdoMember()</c>. The host has started once it has joined.
+    /// It needs <c>AddOrdoClient()</c> or <c>AddOrdoMember()</c>. The start of the host waits for the replica to join,
+    /// for at most <see cref="ReplicaOptions.StartTimeout"/>. The start fails if the state cannot be saved, or if the
+    /// cluster rejects the replica within that time. An application that has health checks gets one named
+    /// <c>ordo-replica-{topic}</c>, which fails while the replica has not joined or is stuck.
     /// </remarks>
     /// <param name="topic">The topic that its commands travel on, which nothing else should use.</param>
     /// <param name="options">Null for the defaults.</param>
-    /// <typeparam name="TState">
-    /// The state: an <see cref="IReplicated{TCommand, TResult}"/> that JSON can save and load.
-    /// </typeparam>
+    /// <typeparam name="TState">The state, which implements <see cref="IReplicated{TCommand, TResult}"/>.</typeparam>
     public static IServiceCollection AddReplica<TState>(
         this IServiceCollection services,
         string topic,
         ReplicaOptions? options = null
     )
+        where TState : class, new() => AddReplicaCore<TState>(services, topic, serializer: null, options);
+
+    /// <summary>Adds an <see cref="IReplica{TState}"/> that saves its checkpoints with your own serializer.</summary>
+    /// <inheritdoc cref="AddReplica{TState}(IServiceCollection, string, ReplicaOptions?)" path="/remarks"/>
+    /// <param name="topic">The topic of the state, which nothing else should use.</param>
+    /// <param name="serializer">Converts the state to and from the bytes of a checkpoint.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <typeparam name="TState">The state, which implements <see cref="IReplicated{TCommand, TResult}"/>.</typeparam>
+    /// <returns>The same services, for chaining.</returns>
+    public static IServiceCollection AddReplica<TState>(
+        this IServiceCollection services,
+        string topic,
+        IReplicaSerializer<TState> serializer,
+        ReplicaOptions? options = null
+    )
         where TState : class, new()
     {
-        ArgumentNullException.ThrowIfNull(services);
-        services.AddSingleton(provider => new ReplicaService<TState>(
-            provider.GetRequiredService<IOrdoClient>(),
-            topic,
-            options ?? new ReplicaOptions(),
-            provider.GetRequiredService<ILoggerFactory>()
-        ));
-        services.AddSingleton<IReplica<TState>>(provider => provider.GetRequiredService<ReplicaService<TState>>());
-        return services.AddHostedService(provider => provider.GetRequiredService<ReplicaService<TState>>());
+        ArgumentNullException.ThrowIfNull(serializer);
+        return AddReplicaCore(services, topic, serializer, options);
     }
 
-    /// <summary>Adds a check that is healthy while a member answers the program's client and knows a leader.</summary>
+    /// <summary>
+    /// Adds a check that is healthy while a member answers the program's client and knows a leader, and while no
+    /// replica of that client is stuck.
+    /// </summary>
     /// <param name="serviceKey">The key of the <see cref="IOrdoClient"/>; null for the one without.</param>
     /// <param name="failureStatus">What a failure counts as; null for unhealthy.</param>
     public static IHealthChecksBuilder AddOrdo(
@@ -96,6 +108,41 @@ public static class OrdoClientServices
                 tags
             )
         );
+    }
+
+    private static IServiceCollection AddReplicaCore<TState>(
+        IServiceCollection services,
+        string topic,
+        IReplicaSerializer<TState>? serializer,
+        ReplicaOptions? options
+    )
+        where TState : class, new()
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        services.AddSingleton(provider =>
+        {
+            var log = provider.GetRequiredService<ILoggerFactory>().CreateLogger($"Ordo.Replica.{topic}");
+            var settings = (options ?? new ReplicaOptions()) with { Log = log };
+            var replica = new Replica<TState>(
+                provider.GetRequiredService<IOrdoClient>().Topic(topic),
+                settings,
+                serializer
+            );
+            return new ReplicaService<TState>(replica, settings);
+        });
+        services.AddSingleton<IReplica<TState>>(ReplicaOf);
+        services.Configure<HealthCheckServiceOptions>(checks =>
+        {
+            var name = $"ordo-replica-{topic}";
+            if (!checks.Registrations.Any(check => string.Equals(check.Name, name, StringComparison.OrdinalIgnoreCase)))
+            {
+                checks.Registrations.Add(new HealthCheckRegistration(name, ReplicaOf, failureStatus: null, tags: null));
+            }
+        });
+        return services.AddHostedService(provider => provider.GetRequiredService<ReplicaService<TState>>());
+
+        static Replica<TState> ReplicaOf(IServiceProvider provider) =>
+            provider.GetRequiredService<ReplicaService<TState>>().Replica;
     }
 
     private static void AddOptions(

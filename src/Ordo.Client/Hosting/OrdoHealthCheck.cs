@@ -3,12 +3,21 @@ using Ordo.Client.Requests;
 
 namespace Ordo.Client.Hosting;
 
-/// <summary>Whether ids can be had now.</summary>
+/// <summary>Healthy while a member knows a leader and no replica of the client is stuck.</summary>
 internal sealed class OrdoHealthCheck(IOrdoClient client) : IHealthCheck
 {
     public async Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context,
         CancellationToken cancellationToken = default
+    )
+    {
+        var cluster = await CheckClusterAsync(context, cancellationToken).ConfigureAwait(false);
+        return await ReplicaRegistry.CombineAsync(client, cluster, context).ConfigureAwait(false);
+    }
+
+    private async Task<HealthCheckResult> CheckClusterAsync(
+        HealthCheckContext context,
+        CancellationToken cancellationToken
     )
     {
         try

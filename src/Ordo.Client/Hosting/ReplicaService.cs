@@ -3,56 +3,74 @@ using Microsoft.Extensions.Logging;
 
 namespace Ordo.Client.Hosting;
 
-/// <summary>The replica of a program: it joins when the host starts, before the first request is taken.</summary>
-internal sealed class ReplicaService<TState>(
-    IOrdoClient client,
-    string topic,
-    ReplicaOptions options,
-    ILoggerFactory loggers
-) : IHostedService, IReplica<TState>
+/// <summary>Joins a replica when the host starts, and disposes of it when the host stops.</summary>
+internal sealed partial class ReplicaService<TState>(Replica<TState> replica, ReplicaOptions options)
+    : IHostedService,
+        IAsyncDisposable
     where TState : class, new()
 {
-    private readonly Replica<TState> _replica = new(
-        client.Topic(topic),
-        options with
-        {
-            Log = loggers.CreateLogger($"Ordo.Replica.{topic}"),
-        }
-    );
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
 
-    public ITopic Topic => _replica.Topic;
+    private readonly CancellationTokenSource _stop = new();
 
-    public long Offset => _replica.Offset;
+    /// <summary>Completes when the replica has joined, or fails with the first error that is not temporary.</summary>
+    private readonly TaskCompletionSource _outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>
-    /// Waits as long as the host lets it: programs that have a member in them start one after the other.
-    /// </summary>
+    private Task _joining = Task.CompletedTask;
+
+    public Replica<TState> Replica => replica;
+
+    /// <summary>Waits for a limited time, because the quorum may depend on hosts that start after this one.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        _joining = OwnContext.RunAsync(() => JoinAsync(_stop.Token));
+        try
+        {
+            await _outcome.Task.WaitAsync(options.StartTimeout, cancellationToken).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            LogNotJoined(options.Log, replica.Topic.Name, options.StartTimeout.TotalSeconds);
+        }
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) => DisposeAsync().AsTask();
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync().ConfigureAwait(false);
+        await _joining.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await replica.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private async Task JoinAsync(CancellationToken stop)
     {
         while (true)
         {
             try
             {
-                await _replica.JoinAsync(cancellationToken).ConfigureAwait(false);
+                await replica.JoinAsync(stop).ConfigureAwait(false);
+                _outcome.TrySetResult();
                 return;
             }
-            catch (OrdoNotDoneException failure) when (failure is not OrdoRefusedException)
+            catch (OrdoException failure) when (failure is not OrdoRefusedException)
             {
-                cancellationToken.ThrowIfCancellationRequested();
+                // The replica logs why the cluster is unavailable.
             }
+            catch (Exception failure) when (!stop.IsCancellationRequested)
+            {
+                _outcome.TrySetException(failure);
+                _ = _outcome.Task.Exception; // After the timeout, only the log and the health check report it.
+            }
+
+            await Task.Delay(RetryInterval, stop).ConfigureAwait(false);
         }
     }
 
-    public Task StopAsync(CancellationToken cancellationToken) => _replica.DisposeAsync().AsTask();
-
-    public TResult Read<TResult>(Func<TState, TResult> read) => _replica.Read(read);
-
-    public Task SyncAsync(CancellationToken cancellationToken = default) => _replica.SyncAsync(cancellationToken);
-
-    public Task<TResult> SubmitAsync<TCommand, TResult>(
-        TCommand command,
-        CancellationToken cancellationToken = default
-    ) => _replica.SubmitAsync<TCommand, TResult>(command, cancellationToken);
-
-    public ValueTask DisposeAsync() => _replica.DisposeAsync();
+    [LoggerMessage(
+        EventId = 17,
+        Level = LogLevel.Warning,
+        Message = "The replica of {Topic} did not join within {Seconds} s. It keeps trying in the background."
+    )]
+    private static partial void LogNotJoined(ILogger log, string topic, double seconds);
 }

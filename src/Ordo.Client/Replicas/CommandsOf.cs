@@ -30,8 +30,30 @@ internal abstract class CommandsOf<TState>
 
     public abstract object? Apply(TState state, object? command);
 
+    public abstract Type ResultType { get; }
+
+    /// <summary>Serializes a command, and verifies that the replicas will read the same data.</summary>
+    /// <exception cref="ArgumentException">The JSON would lose data. The message names the field.</exception>
+    public byte[] Write<TCommand>(TCommand command, JsonSerializerOptions options)
+    {
+        var json = JsonSerializer.SerializeToUtf8Bytes(command, options);
+        if (command is not null && FieldComparer.FindCommandDifference(command, Read(json, options)) is { } difference)
+        {
+            throw new ArgumentException(
+                $"The command would lose data: after reading its JSON, {difference}. Use settable properties or "
+                    + "constructor parameters, declare derived types with [JsonDerivedType], and mark members that "
+                    + "are not data with [JsonIgnore].",
+                nameof(command)
+            );
+        }
+
+        return json;
+    }
+
     private sealed class Typed<TCommand, TResult> : CommandsOf<TState>
     {
+        public override Type ResultType => typeof(TResult);
+
         public override object? Read(ReadOnlySpan<byte> json, JsonSerializerOptions options) =>
             JsonSerializer.Deserialize<TCommand>(json, options);
 

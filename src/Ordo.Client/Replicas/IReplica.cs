@@ -20,7 +20,8 @@ public interface IReplicated<in TCommand, out TResult>
 
 /// <summary>This process's copy of a state that changes in the same order in every process.</summary>
 /// <typeparam name="TState">
-/// The state: an <see cref="IReplicated{TCommand, TResult}"/> that JSON can save and load.
+/// The state, which implements <see cref="IReplicated{TCommand, TResult}"/>. Checkpoints save all of its instance
+/// fields, including private ones, except those marked with <see cref="NonSerializedAttribute"/>.
 /// </typeparam>
 public interface IReplica<out TState> : IAsyncDisposable
 {
@@ -44,10 +45,30 @@ public interface IReplica<out TState> : IAsyncDisposable
     Task SyncAsync(CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// See <see cref="ReplicaExtensions.SubmitAsync"/>, which finds the types by itself.
+    /// Applies a command in every process, in the same order. The methods of <see cref="ReplicaExtensions"/> infer the
+    /// type arguments.
     /// </summary>
-    /// <inheritdoc cref="ReplicaExtensions.SubmitAsync" path="/exception"/>
-    Task<TResult> SubmitAsync<TCommand, TResult>(TCommand command, CancellationToken cancellationToken = default);
+    /// <param name="command">The command, which is sent as JSON.</param>
+    /// <param name="key">
+    /// An idempotency key of 1 to 200 visible ASCII characters, or null. For 7 days, the same command with the same key
+    /// is applied only once, whichever process submits it. A retry returns a copy of the original result.
+    /// </param>
+    /// <param name="cancellationToken">Ends the wait. The command may still be applied.</param>
+    /// <returns>What <see cref="IReplicated{TCommand, TResult}.Apply"/> returned for the command.</returns>
+    /// <exception cref="ArgumentException">The key is invalid, or the command's JSON would lose data.</exception>
+    /// <exception cref="OrdoRefusedException">
+    /// The call was rejected and changed nothing. For example, the replica is stuck, the key was used for another
+    /// command, or the original result is no longer stored (see <see cref="ReplicaOptions.MaxStoredResults"/>).
+    /// </exception>
+    /// <exception cref="OrdoNotDoneException">The call changed nothing, and it is safe to retry.</exception>
+    /// <exception cref="OrdoUnknownException">
+    /// The command may have been applied, or may still be. It is safe to retry with the same key.
+    /// </exception>
+    Task<TResult> SubmitAsync<TCommand, TResult>(
+        TCommand command,
+        string? key,
+        CancellationToken cancellationToken = default
+    );
 }
 
 /// <summary>How to change a replicated state, and how to join one.</summary>
@@ -56,6 +77,7 @@ public static class ReplicaExtensions
     /// <summary>
     /// Has a command applied in every process, in one order, and gives back what applying it here returned.
     /// </summary>
+    /// <exception cref="ArgumentException">The command's JSON would lose data.</exception>
     /// <exception cref="OrdoNotDoneException">It was not applied anywhere, and never will be.</exception>
     /// <exception cref="OrdoUnknownException">
     /// It may have been applied, or may still be: the outcome was not seen in time.
@@ -64,10 +86,19 @@ public static class ReplicaExtensions
         this IReplica<IReplicated<TCommand, TResult>> replica,
         TCommand command,
         CancellationToken cancellationToken = default
+    ) => SubmitAsync(replica, command, key: null, cancellationToken);
+
+    /// <summary>Applies a command in every process, and only once for each idempotency key.</summary>
+    /// <inheritdoc cref="IReplica{TState}.SubmitAsync"/>
+    public static Task<TResult> SubmitAsync<TCommand, TResult>(
+        this IReplica<IReplicated<TCommand, TResult>> replica,
+        TCommand command,
+        string? key,
+        CancellationToken cancellationToken = default
     )
     {
         ArgumentNullException.ThrowIfNull(replica);
-        return replica.SubmitAsync<TCommand, TResult>(command, cancellationToken);
+        return replica.SubmitAsync<TCommand, TResult>(command, key, cancellationToken);
     }
 
     /// <summary>
@@ -78,17 +109,48 @@ public static class ReplicaExtensions
     /// <param name="options">Null for the defaults.</param>
     /// <param name="cancellationToken">Ends the wait for the state of now.</param>
     /// <exception cref="ArgumentException">
-    /// The state is no <see cref="IReplicated{TCommand, TResult}"/>, or several.
+    /// The state cannot be saved, or it does not implement <see cref="IReplicated{TCommand, TResult}"/> exactly once.
+    /// The message names the field or property at fault.
     /// </exception>
-    public static async Task<IReplica<TState>> JoinAsync<TState>(
+    public static Task<IReplica<TState>> JoinAsync<TState>(
         this ITopic topic,
+        ReplicaOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+        where TState : class, new() => JoinCoreAsync<TState>(topic, serializer: null, options, cancellationToken);
+
+    /// <summary>Joins the state that a topic replicates, and saves its checkpoints with your own serializer.</summary>
+    /// <param name="topic">The topic of the state. It is created if it does not exist.</param>
+    /// <param name="serializer">Converts the state to and from the bytes of a checkpoint.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Ends the wait for the current state.</param>
+    /// <returns>The replica, which keeps up with the topic until it is disposed.</returns>
+    /// <exception cref="ArgumentException">
+    /// The serializer does not restore the initial state, or the state does not implement
+    /// <see cref="IReplicated{TCommand, TResult}"/> exactly once.
+    /// </exception>
+    public static Task<IReplica<TState>> JoinAsync<TState>(
+        this ITopic topic,
+        IReplicaSerializer<TState> serializer,
         ReplicaOptions? options = null,
         CancellationToken cancellationToken = default
     )
         where TState : class, new()
     {
+        ArgumentNullException.ThrowIfNull(serializer);
+        return JoinCoreAsync(topic, serializer, options, cancellationToken);
+    }
+
+    private static async Task<IReplica<TState>> JoinCoreAsync<TState>(
+        ITopic topic,
+        IReplicaSerializer<TState>? serializer,
+        ReplicaOptions? options,
+        CancellationToken cancellationToken
+    )
+        where TState : class, new()
+    {
         ArgumentNullException.ThrowIfNull(topic);
-        var replica = new Replica<TState>(topic, options ?? new ReplicaOptions());
+        var replica = new Replica<TState>(topic, options ?? new ReplicaOptions(), serializer);
         try
         {
             await replica.JoinAsync(cancellationToken).ConfigureAwait(false);

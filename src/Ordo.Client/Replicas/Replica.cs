@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
-using System.Text.Json;
+using System.Security.Cryptography;
+using System.Text;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 
 namespace Ordo.Client;
@@ -10,16 +12,33 @@ namespace Ordo.Client;
 /// gone or a command has left the state half changed. Reads take the same lock as a change, so that they see none half
 /// done, and never less than before.
 /// </remarks>
-internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions options) : IReplica<TState>
+internal sealed partial class Replica<TState>(
+    ITopic topic,
+    ReplicaOptions options,
+    IReplicaSerializer<TState>? serializer
+) : IReplica<TState>, IHealthCheck
     where TState : class, new()
 {
     private const string Type = "application/json; id="; // Behind it the submitter's name for the command, by which it knows it again.
+
+    /// <summary>
+    /// The type of a command with an idempotency key, followed by the key's hash. It does not name the submitter,
+    /// because the cluster accepts a retry only if the whole message is the same.
+    /// </summary>
+    private const string KeyedType = "application/json; key=";
+
+    /// <summary>How long one command may take before the replica counts as stuck.</summary>
+    private const long MaxApplyMs = 10_000;
+
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1); // Between two looks whether a command is skipped, or the cluster there.
 
     private readonly CommandsOf<TState> _commands = CommandsOf<TState>.Find();
+    private readonly CheckpointFormat<TState> _format = new(serializer);
+    private readonly StoredResults _results = CreateResults(options);
+    private readonly ReplicaRegistry? _registry = (topic as IReplicaOwner)?.Replicas;
     private readonly ConcurrentDictionary<string, TaskCompletionSource<object?>> _submitted = new();
     private readonly PriorityQueue<TaskCompletionSource, long> _waiting = new();
-    private readonly CheckpointPlan _checkpoints = new(topic, options);
+    private readonly CheckpointPlan _checkpoints = new(topic, options, IsUnderTest(topic));
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
     private readonly string _self = $"{Random.Shared.NextInt64():x16}";
@@ -28,7 +47,9 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
     private TopicPlace _next;
     private long _shown; // How far reads have seen it: while it is built again they wait for that.
     private long _number;
-    private string? _told;
+    private long _applyingSinceMs; // Zero while no command is being applied.
+    private volatile bool _hasJoined;
+    private volatile Exception? _failure; // What keeps the loop from following the topic.
     private volatile StandStill? _standsStill;
 
     /// <summary>What this copy cannot take: the command at a place, or where it is to begin; and why.</summary>
@@ -52,12 +73,30 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
         ArgumentNullException.ThrowIfNull(read);
         lock (_lock)
         {
-            return _state is { } state && _next.Next >= _shown
-                ? read(state)
-                : throw new OrdoNotDoneException(
-                    $"The replica of {topic.Name} has not joined yet, or is being built again. Retry after a moment."
-                );
+            return _hasJoined && _state is { } state && _next.Next >= _shown ? read(state) : throw NotJoined();
         }
+    }
+
+    /// <summary>Reports whether the replica keeps up. It takes no lock, because a command may hang inside it.</summary>
+    public Task<HealthCheckResult> CheckHealthAsync(
+        HealthCheckContext context,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var result = HealthCheckResult.Healthy($"The replica of {topic.Name} is running.");
+        if (FindFault() is var (description, cause))
+        {
+            result = new HealthCheckResult(context.Registration.FailureStatus, description, cause);
+        }
+        else if (_checkpoints.Failure is { } failure)
+        {
+            result = HealthCheckResult.Degraded(
+                $"Cannot checkpoint the replica of {topic.Name}. {failure.Message}",
+                failure
+            );
+        }
+
+        return Task.FromResult(result);
     }
 
     /// <summary>Starts to keep up, and waits until this copy has what there is now.</summary>
@@ -65,6 +104,7 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
     {
         if (_running.IsCompleted)
         {
+            _registry?.Add(this);
             _running = OwnContext.RunAsync(() => RunAsync(_stop.Token));
         }
 
@@ -78,6 +118,8 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
                 .WaitAsync(cancellation)
                 .ConfigureAwait(false); // What can be had; the log says what to do.
         }
+
+        _hasJoined = true;
     }
 
     public async Task SyncAsync(CancellationToken cancellationToken = default)
@@ -90,28 +132,128 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
 
     public async Task<TResult> SubmitAsync<TCommand, TResult>(
         TCommand command,
+        string? key,
         CancellationToken cancellationToken = default
     )
+    {
+        Limits.CheckKey(key);
+        var json = _commands.Write(command, options.Json);
+        var submitted = key is null
+            ? SubmitWithoutKeyAsync(json, cancellationToken)
+            : SubmitWithKeyAsync(json, key, cancellationToken);
+        return (TResult)(await submitted.ConfigureAwait(false))!;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (!_stop.IsCancellationRequested)
+        {
+            _registry?.Remove(this);
+            await _stop.CancelAsync().ConfigureAwait(false);
+            await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            EndSubmitted(new OrdoUnknownException("The replica was closed before the command was applied here."));
+            EndWaiting(new OrdoNotDoneException("The replica was closed."));
+        }
+    }
+
+    private static bool IsUnderTest(ITopic topic) => topic is IReplicaOwner { Replicas.IsUnderTest: true };
+
+    private static StoredResults CreateResults(ReplicaOptions options)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(options.MaxStoredResults, 1);
+        return new StoredResults(
+            static () => new FieldSerializer(CommandsOf<TState>.Find().ResultType, typeof(TState).Assembly),
+            options.MaxStoredResults
+        );
+    }
+
+    private (string Description, Exception? Cause)? FindFault()
+    {
+        if (_standsStill is { } still)
+        {
+            return (WordsOf(still), still.Cause);
+        }
+
+        if (_failure is { } failure)
+        {
+            return ($"The replica of {topic.Name} cannot follow its topic: {failure.Message}", failure);
+        }
+
+        var since = Volatile.Read(ref _applyingSinceMs);
+        if (since != 0 && Environment.TickCount64 - since > MaxApplyMs)
+        {
+            return ($"The replica of {topic.Name} has spent more than {MaxApplyMs / 1000} s on one command.", null);
+        }
+
+        return _hasJoined ? null : ($"The replica of {topic.Name} has not joined yet.", null);
+    }
+
+    private OrdoNotDoneException NotJoined() =>
+        new($"The replica of {topic.Name} has not joined yet, or is being built again. Retry after a moment.");
+
+    private void ThrowIfCannotSubmit()
+    {
+        ObjectDisposedException.ThrowIf(_stop.IsCancellationRequested, this);
+        if (_standsStill is { } still)
+        {
+            throw Refusal(still);
+        }
+
+        if (!_hasJoined)
+        {
+            throw NotJoined(); // Publishing now could create the topic without its retention settings.
+        }
+    }
+
+    /// <summary>Publishes a command once for its key, and returns its stored result.</summary>
+    private async Task<object?> SubmitWithKeyAsync(byte[] json, string key, CancellationToken cancellationToken)
+    {
+        ThrowIfCannotSubmit();
+        var keyHash = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(key)), 0, 8);
+        var offset = await topic.PublishAsync(json, KeyedType + keyHash, key, cancellationToken).ConfigureAwait(false);
+        Exception? failure = null;
+        try
+        {
+            await SyncAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception caught) when (caught is OrdoException or ObjectDisposedException)
+        {
+            failure = caught;
+        }
+
+        lock (_lock)
+        {
+            if (_results.TryGet(offset, keyHash, out var result))
+            {
+                return result;
+            }
+        }
+
+        if (failure is not null)
+        {
+            throw new OrdoUnknownException(
+                $"The command has offset {offset}, but this replica has not applied it. {failure.Message}",
+                failure
+            );
+        }
+
+        throw new OrdoRefusedException(
+            OrdoRefusal.ResultExpired,
+            $"The command with the key '{key}' already has offset {offset} and is not applied again. Its result is no "
+                + "longer stored, or the command was skipped. Read the state instead."
+        );
+    }
+
+    private async Task<object?> SubmitWithoutKeyAsync(byte[] json, CancellationToken cancellationToken)
     {
         var id = $"{_self}-{Interlocked.Increment(ref _number)}";
         var applied = new TaskCompletionSource<object?>(TaskCreationOptions.RunContinuationsAsynchronously);
         _submitted[id] = applied;
         try
         {
-            ObjectDisposedException.ThrowIf(_stop.IsCancellationRequested, this); // Both after it is noted: who ends the waiting later sees it.
-            if (_standsStill is { } still)
-            {
-                throw Refusal(still);
-            }
-
-            await topic
-                .PublishAsync(
-                    JsonSerializer.SerializeToUtf8Bytes(command, options.Json),
-                    Type + id,
-                    cancellationToken: cancellationToken
-                )
-                .ConfigureAwait(false);
-            return (TResult)(await applied.Task.WaitAsync(cancellationToken).ConfigureAwait(false))!;
+            ThrowIfCannotSubmit(); // This follows the registration, so that a later stop also ends this wait.
+            await topic.PublishAsync(json, Type + id, cancellationToken: cancellationToken).ConfigureAwait(false);
+            return await applied.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (OrdoUnknownException) when (!applied.Task.IsFaulted)
         {
@@ -120,7 +262,7 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
             await ((Task)SyncAsync(cancellationToken)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (applied.Task.IsCompletedSuccessfully)
             {
-                return (TResult)(await applied.Task.ConfigureAwait(false))!;
+                return await applied.Task.ConfigureAwait(false);
             }
 
             throw;
@@ -128,17 +270,6 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
         finally
         {
             _submitted.TryRemove(id, out _);
-        }
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        if (!_stop.IsCancellationRequested)
-        {
-            await _stop.CancelAsync().ConfigureAwait(false);
-            await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            EndSubmitted(new OrdoUnknownException("The replica was closed before the command was applied here."));
-            EndWaiting(new OrdoNotDoneException("The replica was closed."));
         }
     }
 
@@ -152,7 +283,13 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
                 {
                     await LoadAsync(stop).ConfigureAwait(false);
                 }
+                else if (_failure is not null)
+                {
+                    // A quiet topic would not show that the failure is over.
+                    await topic.GetAsync(cancellationToken: stop).ConfigureAwait(false);
+                }
 
+                _failure = null;
                 await FollowAsync(stop).ConfigureAwait(false);
                 if (_state is null)
                 {
@@ -178,9 +315,15 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
             catch (Exception failure)
 #pragma warning restore CA1031
             {
-                if (failure.Message != _told && failure.Message != _standsStill?.Cause.Message)
+                if (failure.Message != _failure?.Message && failure.Message != _standsStill?.Cause.Message)
                 {
-                    LogWaits(options.Log, topic.Name, _told = failure.Message); // Once, however long it lasts.
+                    LogWaits(options.Log, topic.Name, failure.Message); // Once, however long it lasts.
+                }
+
+                _failure = failure;
+                if (failure is OrdoRefusedException rejection)
+                {
+                    EndWaiting(rejection); // Waiting does not help, for example if a permission is missing.
                 }
             }
 
@@ -191,33 +334,40 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
     /// <summary>Takes over the newest checkpoint, or begins with nothing.</summary>
     private async Task LoadAsync(CancellationToken stop)
     {
-        await _checkpoints.CreateTopicAsync(stop).ConfigureAwait(false);
+        var found = await topic.GetAsync(cancellationToken: stop).ConfigureAwait(false);
+        if (found is null)
+        {
+            await _checkpoints.CreateTopicAsync(stop).ConfigureAwait(false);
+            found = await topic.GetAsync(cancellationToken: stop).ConfigureAwait(false)
+                ?? throw new OrdoNotDoneException("The topic was removed.");
+        }
+
+        // The checkpoint is read second, so that it covers every message that was found to be trimmed.
         var checkpoint = await topic.GetCheckpointAsync(stop).ConfigureAwait(false);
-        var found = await topic.GetAsync(cancellationToken: stop).ConfigureAwait(false)
-            ?? throw new OrdoNotDoneException("The topic was removed.");
         var next = checkpoint?.Next ?? new TopicPlace(1, found.Id);
-        TState? state;
         try
         {
-            state =
-                checkpoint is not null ? JsonSerializer.Deserialize<TState>(checkpoint.State.Span, options.Json)
-                : found.First == 1 ? new TState()
-                : throw new NotSupportedException(
+            if (checkpoint is null && found.First > 1)
+            {
+                throw new NotSupportedException(
                     $"its first messages are gone, and no checkpoint stands for them; give such a topic limits with {nameof(TopicLimits.OnlyCovered)}."
                 );
+            }
+
+            var (state, results) = checkpoint is null ? (new TState(), []) : _format.Decode(checkpoint.State);
+            Begin(state, results, next);
         }
-        catch (Exception failure) when (failure is JsonException or NotSupportedException)
+        catch (NotSupportedException failure)
         {
             StandAt(new StandStill(next, IsBeginning: true, failure));
             throw Refusal(_standsStill!);
         }
 
-        Begin(state!, next);
         _checkpoints.Loaded(checkpoint);
         Tell();
     }
 
-    private void Begin(TState state, TopicPlace next)
+    private void Begin(TState state, StoredResult[] results, TopicPlace next)
     {
         bool isOther;
         lock (_lock)
@@ -225,6 +375,7 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
             isOther = _next.Topic != 0 && _next.Topic != next.Topic;
             _shown = isOther ? 0 : _shown;
             (_state, _next) = (state, next);
+            _results.Load(results);
         }
 
         if (isOther)
@@ -247,26 +398,32 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
     {
         await foreach (var message in topic.ReadAsync(_next, stop).ConfigureAwait(false))
         {
+            var isDue = _checkpoints.IsDue(message);
             if (message.Skipped)
             {
                 Pass(message);
             }
-            else if (message.Offset == _standsStill?.At.Next || !TryApply(message))
+            else if (
+                message.Offset == _standsStill?.At.Next
+                || !TryApply(message, verifies: isDue && IsUnderTest(topic))
+            )
             {
                 return;
             }
 
             Tell();
-            if (_checkpoints.IsDue(message))
+            if (isDue)
             {
-                await _checkpoints.SaveAsync(message.Offset, Save, stop).ConfigureAwait(false);
+                await _checkpoints.SaveAsync(message, Save, stop).ConfigureAwait(false);
             }
         }
     }
 
-    private bool TryApply(TopicMessage message)
+    /// <param name="verifies">Whether a state that cannot be saved fails the command, so that a test notices.</param>
+    private bool TryApply(TopicMessage message, bool verifies)
     {
         object? result;
+        Volatile.Write(ref _applyingSinceMs, Environment.TickCount64);
         try
         {
             var command = _commands.Read(message.Data.Span, options.Json);
@@ -275,6 +432,16 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
                 var state = _state!;
                 _state = null; // Nobody sees it half changed, should the command throw.
                 result = _commands.Apply(state, command);
+                if (verifies)
+                {
+                    _format.Encode(state, []);
+                }
+
+                if (message.Type.StartsWith(KeyedType, StringComparison.Ordinal))
+                {
+                    _results.Add(message.Offset, message.Type[KeyedType.Length..], result);
+                }
+
                 (_state, _next) = (state, message.Next);
                 _shown = Math.Max(_shown, _next.Next);
             }
@@ -285,6 +452,10 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
         {
             StandAt(new StandStill(new TopicPlace(message.Offset, message.Topic), IsBeginning: false, failure));
             return false;
+        }
+        finally
+        {
+            Volatile.Write(ref _applyingSinceMs, 0);
         }
 
         if (
@@ -324,13 +495,8 @@ internal sealed partial class Replica<TState>(ITopic topic, ReplicaOptions optio
         EndWaiting(Refusal(still));
     }
 
-    private byte[] Save()
-    {
-        lock (_lock)
-        {
-            return JsonSerializer.SerializeToUtf8Bytes(_state, options.Json);
-        }
-    }
+    /// <summary>Needs no lock, because only the loop that calls it changes the state.</summary>
+    private byte[] Save() => _format.Encode(_state!, _results.All);
 
     /// <summary>Completes when the message at a place is applied.</summary>
     private Task ReachedAsync(TopicPlace place)

@@ -9,18 +9,36 @@ namespace Ordo.Client;
 public sealed record ReplicaOptions
 {
     /// <summary>
-    /// How commands and the state become JSON. By default a member that this program does not know is an error.
+    /// How commands become JSON. By default, public fields are included and an unknown member is an error. These
+    /// options do not affect the state, which is saved field by field or by your own serializer.
     /// </summary>
     /// <remarks>
     /// All replicas must read each other's JSON: roll out programs that read something new before one that writes it.
     /// </remarks>
     public JsonSerializerOptions Json { get; init; } =
-        new(JsonSerializerDefaults.Web) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
+        new(JsonSerializerDefaults.Web)
+        {
+            IncludeFields = true,
+            UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+        };
 
     /// <summary>
     /// After how many commands, or 8 MiB of them, one replica saves the state for all: 1 to 1 000 000. Default 10 000.
     /// </summary>
     public int CheckpointEvery { get; init; } = 10_000;
+
+    /// <summary>
+    /// For how many of the newest commands with an idempotency key the result is stored, so that a retry can return it.
+    /// The results are part of each checkpoint and take at most 8 MiB. It must be at least 1. The default is 10,000.
+    /// </summary>
+    public int MaxStoredResults { get; init; } = 10_000;
+
+    /// <summary>
+    /// How long <c>AddReplica</c> delays the start of the host. After that, the host starts and the replica keeps
+    /// joining in the background. Until it has joined, its calls throw and its health check fails. The default is 10
+    /// seconds. <see cref="Timeout.InfiniteTimeSpan"/> waits until the replica has joined.
+    /// </summary>
+    public TimeSpan StartTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Where the replica tells what goes wrong; nowhere by default.</summary>
     public ILogger Log { get; init; } = NullLogger.Instance;

@@ -58,11 +58,12 @@ public interface ITopic
     /// time.
     /// </remarks>
     /// <param name="from">
-    /// The first message that is kept, when it is not given; an offset that is not there yet is waited for.
+    /// Where to begin, at most at the offset of the next message to be published. The default is the first retained
+    /// message. A read from the start waits for a topic that does not exist yet, unless the topic must exist.
     /// </param>
-    /// <exception cref="OrdoRefusedException">There is no such topic.</exception>
+    /// <exception cref="OrdoRefusedException">The topic was removed, or it does not exist and must.</exception>
     /// <exception cref="OrdoHistoryGoneException">
-    /// Messages from there on were let go, or the topic was created again.
+    /// The messages were trimmed, the topic was recreated or restored, or the offset is beyond the end of the topic.
     /// </exception>
     /// <exception cref="OrdoNotDoneException">No member answered in time at the beginning.</exception>
     IAsyncEnumerable<TopicMessage> ReadAsync(TopicPlace from = default, CancellationToken cancellationToken = default);
@@ -93,7 +94,7 @@ public interface ITopic
     /// <param name="reader">As a topic's name.</param>
     /// <param name="next">Where it goes on, as <see cref="TopicMessage.Next"/> says; 0 forgets the reader.</param>
     /// <param name="back">Whether it may also go back; else a late confirmation changes nothing.</param>
-    /// <exception cref="OrdoRefusedException">There is no such topic.</exception>
+    /// <exception cref="OrdoRefusedException">There is no such topic, or the offset is beyond its end.</exception>
     /// <exception cref="OrdoNotDoneException">It was not kept.</exception>
     /// <exception cref="OrdoUnknownException">It may have been kept; asking again is safe.</exception>
     Task MoveReaderAsync(
@@ -115,12 +116,15 @@ public interface ITopic
     /// <summary>
     /// Saves a state that stands for all messages up to an offset. The last two stay, and the messages between.
     /// </summary>
-    /// <param name="offset">That of the last checkpoint or above it, and not above that of the last message.</param>
+    /// <param name="last">
+    /// The offset of the last message that the state covers, which must not be below that of the newest checkpoint.
+    /// Include the topic's ID, so that the state is rejected if the topic was recreated or restored.
+    /// </param>
     /// <param name="state">At most 64 MiB.</param>
     /// <exception cref="OrdoRefusedException">There is a newer one, no such message, or no room.</exception>
     /// <exception cref="OrdoNotDoneException">It was not saved.</exception>
     /// <exception cref="OrdoUnknownException">It may have been saved; asking again is safe.</exception>
-    Task CheckpointAsync(long offset, ReadOnlyMemory<byte> state, CancellationToken cancellationToken = default);
+    Task CheckpointAsync(TopicPlace last, ReadOnlyMemory<byte> state, CancellationToken cancellationToken = default);
 
     /// <summary>The newest checkpoint; null when there is none.</summary>
     /// <exception cref="OrdoNotDoneException">No member answered in time.</exception>

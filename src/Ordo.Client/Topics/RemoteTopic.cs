@@ -9,9 +9,11 @@ namespace Ordo.Client;
 /// <summary>
 /// One topic of a cluster over gRPC. Messages travel with the client's requests for ids, in the same frames.
 /// </summary>
-internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist) : ITopic
+internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist) : ITopic, IReplicaOwner
 {
     public string Name => name;
+
+    public ReplicaRegistry Replicas => client.Replicas;
 
     public ValueTask<long> PublishAsync(
         ReadOnlyMemory<byte> data,
@@ -48,9 +50,11 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
     )
     {
         Limits.CheckOffset(from.Next, least: 0);
-        _ = await GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false)
-            ?? throw new OrdoRefusedException(OrdoRefusal.UnknownTopic, $"There is no topic '{name}'.");
-        using var subscription = new Subscription(client, name, from);
+
+        // A stream that reconnects before its first message must already know which topic the offset belongs to.
+        var found = await GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+        var cursor = from.Topic == 0 ? new TopicPlace(from.Next, found?.Id ?? 0) : from;
+        using var subscription = new Subscription(client, name, cursor, waitsForTopic: !mustExist);
         while (true)
         {
             var frame = await subscription.NextAsync(cancellationToken).ConfigureAwait(false);
@@ -152,12 +156,12 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
     }
 
     public async Task CheckpointAsync(
-        long offset,
+        TopicPlace last,
         ReadOnlyMemory<byte> state,
         CancellationToken cancellationToken = default
     )
     {
-        Limits.CheckOffset(offset, least: 1);
+        Limits.CheckOffset(last.Next, least: 1);
         Limits.CheckState(state);
         var upload = (ulong)Random.Shared.NextInt64();
         var part = 0u;
@@ -183,7 +187,8 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
                     Topic = name,
                     Upload = upload,
                     Part = part,
-                    Offset = offset,
+                    Offset = last.Next,
+                    TopicId = last.Topic,
                 },
                 cancellationToken
             )
@@ -194,8 +199,15 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
     {
         var state = new ArrayBufferWriter<byte>();
         var request = new LoadCheckpointRequest { Topic = name };
+        ulong? topicId = null;
         while (await LoadAsync(request, cancellationToken).ConfigureAwait(false) is { } part)
         {
+            topicId ??= part.TopicId;
+            if (part.TopicId != topicId)
+            {
+                break; // The topic was recreated or restored, and this part belongs to another checkpoint.
+            }
+
             state.Write(part.Data.Span);
             request.Offset = part.Offset;
             if (++request.Part == part.Parts)

@@ -9,7 +9,7 @@ namespace Ordo.Client;
 /// <summary>
 /// One reader's stream of messages: when it breaks, another one goes on at another member, behind the last message.
 /// </summary>
-internal sealed class Subscription(OrdoClient client, string topic, TopicPlace from) : IDisposable
+internal sealed class Subscription(OrdoClient client, string topic, TopicPlace from, bool waitsForTopic) : IDisposable
 {
     private const string HistoryGone = "history-gone";
 
@@ -81,6 +81,7 @@ internal sealed class Subscription(OrdoClient client, string topic, TopicPlace f
                     Topic = topic,
                     Next = _next.Next,
                     TopicId = _next.Topic,
+                    WaitForTopic = waitsForTopic,
                 },
                 cancellationToken: cancellation
             );

@@ -28,6 +28,8 @@ internal sealed class MemberCalls(IMember member, Func<TimeSpan> timeout, TimePr
 
     private volatile bool _closed;
 
+    public ReplicaRegistry Replicas { get; } = new();
+
     public void Close() => _closed = true;
 
     public void ThrowIfClosed() => ObjectDisposedException.ThrowIf(_closed, typeof(MemberClient));
@@ -128,11 +130,12 @@ internal sealed class MemberCalls(IMember member, Func<TimeSpan> timeout, TimePr
     public async IAsyncEnumerable<TopicPage> ReadTopicAsync(
         string topic,
         State.TopicPlace from,
+        bool waitsForTopic,
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
         await ReadAsync(static state => state.Position, ReadLevel.Linearizable, cancellation); // That nobody answers at the beginning is told.
-        var reader = new TopicReader(member, topic, from, timeout());
+        var reader = new TopicReader(member, topic, from, timeout()) { WaitsForTopic = waitsForTopic };
         while (true)
         {
             ThrowIfClosed();

@@ -7,9 +7,18 @@ namespace Ordo.Server.Embedded;
 /// <summary>
 /// <see cref="IOrdoClient"/> over a member in the same process, without a socket: all is told as over the network.
 /// </summary>
-internal sealed class MemberClient(IMember member, Func<TimeSpan> timeout, TimeProvider time) : IOrdoClient, IDisposable
+internal sealed class MemberClient(IMember member, Func<TimeSpan> timeout, TimeProvider time)
+    : IOrdoClient,
+        IReplicaOwner,
+        IDisposable
 {
     private readonly MemberCalls _calls = new(member, timeout, time);
+
+    public ReplicaRegistry Replicas => _calls.Replicas;
+
+    /// <summary>Creates a client whose replicas checkpoint early and stop if their state cannot be saved.</summary>
+    public static MemberClient ForTests(IMember member, TimeSpan timeout) =>
+        new(member, () => timeout, TimeProvider.System) { Replicas = { IsUnderTest = true } };
 
     public ISequence Sequence(string name, bool mustExist = false)
     {

@@ -1,9 +1,10 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Ordo.Client;
 
 namespace Ordo.Server.Embedded;
 
-/// <summary>Whether the member of this program serves, asked as <c>/health/ready</c> asks it.</summary>
-internal sealed class MemberHealthCheck(EmbeddedMember member) : IHealthCheck
+/// <summary>Healthy while the embedded member is ready and no replica of its client is stuck.</summary>
+internal sealed class MemberHealthCheck(EmbeddedMember member, IOrdoClient? client) : IHealthCheck
 {
     public async Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context,
@@ -13,8 +14,9 @@ internal sealed class MemberHealthCheck(EmbeddedMember member) : IHealthCheck
         var reason = member.Host is { } host
             ? await Readiness.ReasonNotReadyAsync(host).WaitAsync(cancellationToken)
             : "The member in this process is not started.";
-        return reason is null
+        var own = reason is null
             ? HealthCheckResult.Healthy($"Member {member.Id} is ready.")
             : new HealthCheckResult(context.Registration.FailureStatus, reason);
+        return await ReplicaRegistry.CombineAsync(client, own, context);
     }
 }

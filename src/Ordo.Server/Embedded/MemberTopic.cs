@@ -8,9 +8,11 @@ using TopicPlace = Ordo.Client.TopicPlace;
 namespace Ordo.Server.Embedded;
 
 /// <summary>A topic of a member in the same process.</summary>
-internal sealed class MemberTopic(MemberCalls calls, string name, bool mustExist) : ITopic
+internal sealed class MemberTopic(MemberCalls calls, string name, bool mustExist) : ITopic, IReplicaOwner
 {
     public string Name => name;
+
+    public ReplicaRegistry Replicas => calls.Replicas;
 
     public ValueTask<long> PublishAsync(
         ReadOnlyMemory<byte> data,
@@ -47,9 +49,8 @@ internal sealed class MemberTopic(MemberCalls calls, string name, bool mustExist
     )
     {
         Limits.CheckOffset(from.Next, least: 0);
-        await foreach (
-            var page in calls.ReadTopicAsync(name, new State.TopicPlace(from.Topic, from.Next), cancellationToken)
-        )
+        var cursor = new State.TopicPlace(from.Topic, from.Next);
+        await foreach (var page in calls.ReadTopicAsync(name, cursor, waitsForTopic: !mustExist, cancellationToken))
         {
             Shown.ThrowUnlessMessages(page, name);
             foreach (var message in page.Messages)
@@ -115,12 +116,12 @@ internal sealed class MemberTopic(MemberCalls calls, string name, bool mustExist
     }
 
     public async Task CheckpointAsync(
-        long offset,
+        TopicPlace last,
         ReadOnlyMemory<byte> state,
         CancellationToken cancellationToken = default
     )
     {
-        Limits.CheckOffset(offset, least: 1);
+        Limits.CheckOffset(last.Next, least: 1);
         Limits.CheckState(state);
         var upload = (ulong)Random.Shared.NextInt64();
         var part = 0;
@@ -135,7 +136,7 @@ internal sealed class MemberTopic(MemberCalls calls, string name, bool mustExist
         }
 
         await calls.ChangeAsync(
-            new SealCheckpointCommand(name, upload, part, offset),
+            new SealCheckpointCommand(name, upload, part, last.Next, last.Topic),
             repeatable: false,
             cancellationToken
         );

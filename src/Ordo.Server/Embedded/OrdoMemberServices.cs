@@ -69,7 +69,7 @@ public static class OrdoMemberServices
 
     /// <summary>
     /// Adds a check: healthy while the program's member knows a leader and passes a barrier within an election
-    /// time-out.
+    /// time-out, and while no replica that uses the member is stuck.
     /// </summary>
     /// <param name="builder">The program's checks.</param>
     /// <param name="name">The name of the check.</param>
@@ -86,7 +86,10 @@ public static class OrdoMemberServices
         return builder.Add(
             new HealthCheckRegistration(
                 name,
-                provider => new MemberHealthCheck(provider.GetRequiredService<EmbeddedMember>()),
+                provider => new MemberHealthCheck(
+                    provider.GetRequiredService<EmbeddedMember>(),
+                    provider.GetService<IOrdoClient>()
+                ),
                 failureStatus,
                 tags
             )

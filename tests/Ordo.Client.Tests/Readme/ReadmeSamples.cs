@@ -167,7 +167,7 @@ internal static class ReadmeSamples
 
     public sealed class Counts : IReplicated<Counted, int>
     {
-        public Dictionary<string, int> All { get; init; } = [];
+        public Dictionary<string, int> All { get; } = [];
 
         public int Apply(Counted command) => All[command.Name] = All.GetValueOrDefault(command.Name) + command.By; // no clock, no chance, no I/O
     }

@@ -1,4 +1,5 @@
 using Ordo.Client;
+using Ordo.Server.Tests.Topics;
 
 namespace Ordo.Testing.Tests;
 
@@ -57,6 +58,34 @@ public sealed class TopicTests : IAsyncLifetime
 
         await _ordo.RestartAsync();
         Assert.Equal(3, await goals.SubmitAsync(new Goal("home"), Cancellation));
+    }
+
+    [Fact]
+    public async Task A_retry_with_the_same_key_gets_the_result_whose_response_was_lost()
+    {
+        await using var tally = await Scores.JoinAsync<Tally>(cancellationToken: Cancellation);
+        _ordo.Faults.LoseAnswers();
+        await Assert.ThrowsAsync<OrdoUnknownException>(() => tally.SubmitAsync(2, "k", Cancellation));
+        Assert.Equal(5, await tally.SubmitAsync(3, Cancellation));
+        Assert.Equal(2, await tally.SubmitAsync(2, "k", Cancellation));
+    }
+
+    [Fact]
+    public async Task A_replica_checkpoints_after_its_first_command()
+    {
+        await using var tally = await Scores.JoinAsync<Tally>(cancellationToken: Cancellation);
+        await tally.SubmitAsync(1, Cancellation);
+        await Until.TrueAsync("there is a checkpoint", async () =>
+            await Scores.GetCheckpointAsync(Cancellation) is not null
+        );
+    }
+
+    [Fact]
+    public async Task The_first_command_whose_effect_a_checkpoint_would_lose_fails_the_test()
+    {
+        await using var tally = await Scores.JoinAsync(new Tally.LossySerializer(), cancellationToken: Cancellation);
+        var failure = await Assert.ThrowsAsync<OrdoUnknownException>(() => tally.SubmitAsync(1, Cancellation));
+        Assert.Contains("Tally._sum", failure.Message, StringComparison.Ordinal);
     }
 
     private sealed record Goal(string Team);

@@ -84,16 +84,62 @@ public sealed class ReplicaTests(Clients clients) : IClassFixture<Clients>
         );
     }
 
-    [Fact]
-    public async Task A_state_that_cannot_be_saved_goes_on_all_the_same()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Get_only_properties_and_private_fields_survive_trimming(bool remote)
     {
-        await using var pairs = await clients
-            .Embedded.Topic("unsaved")
-            .JoinAsync<Pairs>(new ReplicaOptions { CheckpointEvery = 2 }, Cancellation);
-        for (var count = 1; count <= 20; count++)
+        var topic = clients.Of(remote).Topic($"private-{remote}");
+        var options = new ReplicaOptions { CheckpointEvery = 5 };
+        await using var first = await topic.JoinAsync<Tally>(options, Cancellation);
+        await Task.WhenAll(Enumerable.Range(1, 50).Select(number => first.SubmitAsync(number, Cancellation)));
+        await Until.TrueAsync("messages are trimmed", async () =>
+            (await topic.GetAsync(cancellationToken: Cancellation))!.First > 1
+        );
+
+        await using var late = await topic.JoinAsync<Tally>(options, Cancellation);
+        Assert.Equal((50, 1275), late.Read(state => (state.All.Count, state.Sum)));
+    }
+
+    [Fact]
+    public async Task A_serializer_that_loses_state_never_causes_trimming()
+    {
+        var topic = clients.Embedded.Topic("lossy");
+        var options = new ReplicaOptions { CheckpointEvery = 2 };
+        await using var tally = await topic.JoinAsync(new Tally.LossySerializer(), options, Cancellation);
+        for (var number = 1; number <= 20; number++)
         {
-            Assert.Equal(count, await pairs.SubmitAsync(new Counted("a", count), Cancellation));
+            await tally.SubmitAsync(number, Cancellation);
         }
+
+        var found = await topic.GetAsync(cancellationToken: Cancellation);
+        Assert.Equal((1, 0), (found!.First, found.Checkpoint));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_key_applies_a_command_once_and_returns_its_result_in_any_process(bool remote)
+    {
+        var topic = clients.Of(remote).Topic($"keyed-{remote}");
+        var options = new ReplicaOptions { CheckpointEvery = 3, MaxStoredResults = 2 };
+        await using var first = await topic.JoinAsync<Tally>(options, Cancellation);
+        var results = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => first.SubmitAsync(7, "a", Cancellation)));
+        Assert.Equal([7, 7, 7], results);
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => first.SubmitAsync(1, Cancellation)));
+        await Until.TrueAsync("the command is trimmed", async () =>
+            (await topic.GetAsync(cancellationToken: Cancellation))!.First > 1
+        );
+
+        await using var late = await clients.Of(!remote).Topic(topic.Name).JoinAsync<Tally>(options, Cancellation);
+        Assert.Equal(7, await late.SubmitAsync(7, "a", Cancellation));
+        var reused = await Assert.ThrowsAsync<OrdoRefusedException>(() => late.SubmitAsync(8, "a", Cancellation));
+        Assert.Equal(OrdoRefusal.KeyReused, reused.Refusal);
+
+        await late.SubmitAsync(1, "b", Cancellation);
+        await late.SubmitAsync(1, "c", Cancellation);
+        var expired = await Assert.ThrowsAsync<OrdoRefusedException>(() => late.SubmitAsync(7, "a", Cancellation));
+        Assert.Equal((OrdoRefusal.ResultExpired, 29), (expired.Refusal, late.Read(state => state.Sum)));
     }
 
     [Theory]
@@ -135,18 +181,6 @@ public sealed class ReplicaTests(Clients clients) : IClassFixture<Clients>
             topic.JoinAsync<Counts>(cancellationToken: Cancellation)
         );
         Assert.Contains("OnlyCovered", refused.Message, StringComparison.Ordinal);
-    }
-
-    /// <summary>JSON has no such keys.</summary>
-    private sealed class Pairs : IReplicated<Counted, int>
-    {
-        public Dictionary<(string, int), int> All { get; init; } = [];
-
-        public int Apply(Counted command)
-        {
-            All[(command.Name, command.By)] = 1;
-            return All.Count;
-        }
     }
 
     private sealed record Counted(string Name, int By);

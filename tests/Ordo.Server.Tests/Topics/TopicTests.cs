@@ -177,6 +177,61 @@ public sealed class TopicTests(Clients clients) : IClassFixture<Clients>
         );
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public async Task Following_a_topic_that_does_not_exist_yet_waits_for_it(bool remote, bool isConsumer)
+    {
+        var topic = clients.Of(remote).Topic($"later-{remote}-{isConsumer}");
+        var reading = isConsumer ? topic.ReadAsync("billing", Cancellation) : topic.ReadAsync(1, Cancellation);
+        var first = reading.FirstAsync(Cancellation).AsTask();
+        for (var roundTrip = 0; roundTrip < 20; roundTrip++)
+        {
+            Assert.Null(await topic.GetAsync(cancellationToken: Cancellation)); // Reading does not create it.
+        }
+
+        await topic.PublishAsync("one", cancellationToken: Cancellation);
+        Assert.Equal("one", (await first).Text);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_offset_beyond_the_end_is_rejected(bool remote)
+    {
+        var topic = clients.Of(remote).Topic($"beyond-{remote}");
+        await Assert.ThrowsAsync<OrdoRefusedException>(async () =>
+            await topic.ReadAsync(3, Cancellation).FirstAsync(Cancellation)
+        );
+        await topic.PublishAsync("one", cancellationToken: Cancellation);
+        var gone = await Assert.ThrowsAsync<OrdoHistoryGoneException>(async () =>
+            await topic.ReadAsync(3, Cancellation).FirstAsync(Cancellation)
+        );
+        Assert.Contains("beyond the end", gone.Message, StringComparison.Ordinal);
+        Assert.Equal(1, gone.Next.Next);
+        var rejected = await Assert.ThrowsAsync<OrdoRefusedException>(() =>
+            topic.MoveReaderAsync("billing", 3, cancellationToken: Cancellation)
+        );
+        Assert.Equal(OrdoRefusal.NoMessage, rejected.Refusal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_checkpoint_of_a_removed_topic_is_not_stored_in_its_successor(bool remote)
+    {
+        var topic = clients.Of(remote).Topic($"successor-{remote}");
+        var removed = await topic.CreateAsync(cancellationToken: Cancellation);
+        await topic.RemoveAsync(Cancellation);
+        await topic.PublishAsync("new", cancellationToken: Cancellation);
+        await Assert.ThrowsAsync<OrdoRefusedException>(() =>
+            topic.CheckpointAsync(new TopicPlace(1, removed.Id), new byte[1], Cancellation)
+        );
+        Assert.Null(await topic.GetCheckpointAsync(Cancellation));
+    }
+
     private static async Task<string> TakeAsync(ITopic topic, int count) =>
         string.Join(
             ' ',

@@ -1,0 +1,81 @@
+using System.Text.Json;
+
+namespace Ordo.Client;
+
+/// <summary>Encodes and decodes the checkpoints of a replica. It never returns an unverified checkpoint.</summary>
+/// <remarks>A checkpoint is one line of JSON with the stored results, followed by the serialized state.</remarks>
+internal sealed class CheckpointFormat<TState>
+    where TState : class, new()
+{
+    private const byte Separator = (byte)'\n';
+
+    private readonly IReplicaSerializer<TState> _serializer;
+
+    /// <param name="serializer">The application's serializer, or null for the default.</param>
+    /// <exception cref="ArgumentException">The state cannot be saved. The message names the field at fault.</exception>
+    public CheckpointFormat(IReplicaSerializer<TState>? serializer)
+    {
+        try
+        {
+            // The initial state shows what the declared types do not, such as a comparer made from a lambda.
+            _serializer = serializer ?? new DefaultSerializer();
+            Encode(new TState(), []);
+        }
+        catch (NotSupportedException failure)
+        {
+            throw new ArgumentException($"{typeof(TState).Name} cannot be replicated. {failure.Message}", failure);
+        }
+    }
+
+    /// <summary>Creates a checkpoint, and verifies that decoding it restores an equal state.</summary>
+    /// <exception cref="NotSupportedException">The state cannot be saved, or it would not be restored.</exception>
+    public byte[] Encode(TState state, IEnumerable<StoredResult> results)
+    {
+        byte[] checkpoint =
+        [
+            .. JsonSerializer.SerializeToUtf8Bytes(results),
+            Separator,
+            .. _serializer.Serialize(state),
+        ];
+        if (FieldComparer.FindStateDifference(state, Decode(checkpoint).State) is { } difference)
+        {
+            throw new NotSupportedException(
+                $"A checkpoint would lose state: after restoring it, {difference}. Make the serializer restore this "
+                    + "field, or mark the field [NonSerialized] if it is not state."
+            );
+        }
+
+        return checkpoint;
+    }
+
+    /// <exception cref="NotSupportedException">This version of the application cannot read the checkpoint.</exception>
+    public (TState State, StoredResult[] Results) Decode(ReadOnlyMemory<byte> checkpoint)
+    {
+        try
+        {
+            var end = checkpoint.Span.IndexOf(Separator);
+            if (end < 0)
+            {
+                throw new JsonException("It was not written by a replica.");
+            }
+
+            var results = JsonSerializer.Deserialize<StoredResult[]>(checkpoint.Span[..end]) ?? [];
+            var state = _serializer.Deserialize(checkpoint[(end + 1)..]) ?? throw new JsonException("It is empty.");
+            return (state, results);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            throw new NotSupportedException($"The checkpoint cannot be read. {failure.Message}", failure);
+        }
+    }
+
+    private sealed class DefaultSerializer : IReplicaSerializer<TState>
+    {
+        private readonly FieldSerializer _fields = new(typeof(TState), typeof(TState).Assembly);
+
+        public byte[] Serialize(TState state) =>
+            _fields.Problem is { } problem ? throw new NotSupportedException(problem) : _fields.Serialize(state);
+
+        public TState Deserialize(ReadOnlyMemory<byte> data) => (TState)_fields.Deserialize(data)!;
+    }
+}

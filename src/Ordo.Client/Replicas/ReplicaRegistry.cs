@@ -1,0 +1,43 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Ordo.Client;
+
+/// <summary>A client, or one of its topics, that keeps track of the client's replicas.</summary>
+internal interface IReplicaOwner
+{
+    ReplicaRegistry Replicas { get; }
+}
+
+/// <summary>The running replicas of one client, for the client's health check.</summary>
+internal sealed class ReplicaRegistry
+{
+    private readonly ConcurrentDictionary<IHealthCheck, bool> _replicas = new();
+
+    /// <summary>
+    /// Whether this is the client of a unit test. Its replicas checkpoint from the first command on, and they stop if
+    /// the state cannot be saved.
+    /// </summary>
+    public bool IsUnderTest { get; set; }
+
+    public void Add(IHealthCheck replica) => _replicas[replica] = true;
+
+    public void Remove(IHealthCheck replica) => _replicas.TryRemove(replica, out _);
+
+    /// <summary>Returns the worst of a client's own health and the health of its replicas.</summary>
+    public static async Task<HealthCheckResult> CombineAsync(
+        IOrdoClient? client,
+        HealthCheckResult own,
+        HealthCheckContext context
+    )
+    {
+        var worst = own;
+        foreach (var replica in (client as IReplicaOwner)?.Replicas._replicas.Keys ?? [])
+        {
+            var result = await replica.CheckHealthAsync(context).ConfigureAwait(false);
+            worst = result.Status < worst.Status ? result : worst;
+        }
+
+        return worst;
+    }
+}

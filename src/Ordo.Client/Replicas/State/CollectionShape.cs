@@ -1,0 +1,298 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Reflection;
+
+namespace Ordo.Client;
+
+/// <summary>Takes a framework collection apart and rebuilds it through its public API.</summary>
+/// <remarks>
+/// The private fields of a collection cannot be saved. They hold hash codes that differ between processes, and they
+/// change between versions of .NET.
+/// </remarks>
+internal sealed record CollectionShape
+{
+    public required Type ItemType { get; init; }
+
+    /// <summary>The types of the values that <see cref="Create"/> needs: comparers, or an array's lengths.</summary>
+    public Type[] ArgumentTypes { get; init; } = [];
+
+    /// <summary>Gets the values for <see cref="Create"/>. A default comparer is null.</summary>
+    public Func<object, object?[]> GetArguments { get; init; } = _ => [];
+
+    /// <summary>Gets the items in the order in which <see cref="Fill"/> expects them.</summary>
+    public Func<object, IEnumerable> GetItems { get; init; } = collection => (IEnumerable)collection;
+
+    /// <summary>Creates an empty collection.</summary>
+    public required Func<object?[], object> Create { get; init; }
+
+    /// <summary>Adds items and returns the result, which is a new instance if the collection is immutable.</summary>
+    public required Func<object, List<object?>, object> Fill { get; init; }
+
+    public bool IsImmutable { get; init; }
+
+    /// <summary>Whether adding an item calls a comparer, so that the item must be complete by then.</summary>
+    public bool UsesComparer { get; init; }
+
+    /// <summary>
+    /// For a hash table, finds the item whose key equals that of a given item. The result is null if the collection
+    /// has no such item. The property is null for collections whose order is defined.
+    /// </summary>
+    public Func<object, Func<object?, object?>>? CreateFinder { get; init; }
+
+    /// <summary>Whether a lookup in a set or dictionary finds one of its own items.</summary>
+    public Func<object, object?, bool>? Contains { get; init; }
+
+    /// <summary>Returns the shape of exactly this type, or null if it is not a supported collection.</summary>
+    public static CollectionShape? Of(Type type)
+    {
+        if (type.IsArray)
+        {
+            return OfArray(type);
+        }
+
+        var arguments = type.GenericTypeArguments;
+        var factory = arguments.Length switch
+        {
+            1 => nameof(OfItems),
+            2 => nameof(OfPairs),
+            _ => null,
+        };
+        if (factory is null || type.Namespace?.StartsWith("System.Collections.", StringComparison.Ordinal) != true)
+        {
+            return null;
+        }
+
+        var method = typeof(CollectionShape).GetMethod(factory, BindingFlags.NonPublic | BindingFlags.Static)!;
+        var shapes = (Dictionary<Type, CollectionShape>)method.MakeGenericMethod(arguments).Invoke(null, null)!;
+        return shapes.GetValueOrDefault(type);
+    }
+
+    private static CollectionShape OfArray(Type type) =>
+        new()
+        {
+            ItemType = type.GetElementType()!,
+            ArgumentTypes = [.. Enumerable.Repeat(typeof(int), type.GetArrayRank())],
+            GetArguments = array =>
+                [.. Enumerable.Range(0, type.GetArrayRank()).Select(rank => (object)((Array)array).GetLength(rank))],
+            Create = lengths => Array.CreateInstanceFromArrayType(type, [.. lengths.Cast<int>()]),
+            Fill = (array, items) => FillArray((Array)array, items),
+        };
+
+    private static Array FillArray(Array array, List<object?> items)
+    {
+        var indices = new int[array.Rank];
+        foreach (var item in items)
+        {
+            array.SetValue(item, indices);
+            var rank = array.Rank - 1;
+            while (++indices[rank] == array.GetLength(rank) && rank > 0)
+            {
+                indices[rank--] = 0;
+            }
+        }
+
+        return array;
+    }
+
+    private static Dictionary<Type, CollectionShape> OfItems<T>() =>
+        new()
+        {
+            [typeof(List<T>)] = Mutable<List<T>, T>((list, item) => list.Add(item)),
+            [typeof(LinkedList<T>)] = Mutable<LinkedList<T>, T>((list, item) => list.AddLast(item)),
+            [typeof(Queue<T>)] = Mutable<Queue<T>, T>((queue, item) => queue.Enqueue(item)),
+            [typeof(ConcurrentQueue<T>)] = Mutable<ConcurrentQueue<T>, T>((queue, item) => queue.Enqueue(item)),
+            [typeof(Stack<T>)] = Mutable<Stack<T>, T>((stack, item) => stack.Push(item)).Reversed<T>(),
+            [typeof(ConcurrentStack<T>)] = Mutable<ConcurrentStack<T>, T>((stack, item) => stack.Push(item))
+                .Reversed<T>(),
+            [typeof(HashSet<T>)] = Hashed<HashSet<T>, T, T>(set => set.Comparer, by => new(by), item => item),
+            [typeof(SortedSet<T>)] = Sorted<SortedSet<T>, T, T>(set => set.Comparer, by => new(by)),
+            [typeof(ImmutableList<T>)] = Immutable<ImmutableList<T>, T>([], (list, item) => list.Add(item)),
+            [typeof(ImmutableQueue<T>)] = Immutable<ImmutableQueue<T>, T>([], (queue, item) => queue.Enqueue(item)),
+            [typeof(ImmutableStack<T>)] = Immutable<ImmutableStack<T>, T>([], (stack, item) => stack.Push(item))
+                .Reversed<T>(),
+            [typeof(ImmutableHashSet<T>)] = Hashed<ImmutableHashSet<T>, T, T>(
+                    set => set.KeyComparer,
+                    ImmutableHashSet.Create,
+                    item => item
+                )
+                .AsImmutable<ImmutableHashSet<T>, T>((set, item) => set.Add(item)),
+            [typeof(ImmutableSortedSet<T>)] = Sorted<ImmutableSortedSet<T>, T, T>(
+                    set => set.KeyComparer,
+                    ImmutableSortedSet.Create
+                )
+                .AsImmutable<ImmutableSortedSet<T>, T>((set, item) => set.Add(item)),
+        };
+
+    private static Dictionary<Type, CollectionShape> OfPairs<TKey, TValue>()
+        where TKey : notnull
+    {
+        return new()
+        {
+            [typeof(Dictionary<TKey, TValue>)] = HashMap<Dictionary<TKey, TValue>>(map => map.Comparer, by => new(by)),
+            [typeof(ConcurrentDictionary<TKey, TValue>)] = HashMap<ConcurrentDictionary<TKey, TValue>>(
+                map => map.Comparer,
+                by => new(by)
+            ),
+            [typeof(OrderedDictionary<TKey, TValue>)] = HashMap<OrderedDictionary<TKey, TValue>>(
+                map => map.Comparer,
+                by => new(by)
+            ) with
+            {
+                CreateFinder = null,
+            },
+            [typeof(SortedDictionary<TKey, TValue>)] = SortedMap<SortedDictionary<TKey, TValue>>(
+                map => map.Comparer,
+                by => new(by)
+            ),
+            [typeof(SortedList<TKey, TValue>)] = SortedMap<SortedList<TKey, TValue>>(
+                map => map.Comparer,
+                by => new(by)
+            ),
+            [typeof(ImmutableDictionary<TKey, TValue>)] = HashMap<ImmutableDictionary<TKey, TValue>>(
+                    map => map.KeyComparer,
+                    ImmutableDictionary.Create<TKey, TValue>
+                )
+                .AsImmutable<ImmutableDictionary<TKey, TValue>, KeyValuePair<TKey, TValue>>(
+                    (map, item) => map.Add(item.Key, item.Value)
+                )
+                .WithValueComparer<ImmutableDictionary<TKey, TValue>, TValue>(
+                    map => map.ValueComparer,
+                    (map, by) => map.WithComparers(map.KeyComparer, by)
+                ),
+            [typeof(ImmutableSortedDictionary<TKey, TValue>)] = SortedMap<ImmutableSortedDictionary<TKey, TValue>>(
+                    map => map.KeyComparer,
+                    ImmutableSortedDictionary.Create<TKey, TValue>
+                )
+                .AsImmutable<ImmutableSortedDictionary<TKey, TValue>, KeyValuePair<TKey, TValue>>(
+                    (map, item) => map.Add(item.Key, item.Value)
+                )
+                .WithValueComparer<ImmutableSortedDictionary<TKey, TValue>, TValue>(
+                    map => map.ValueComparer,
+                    (map, by) => map.WithComparers(map.KeyComparer, by)
+                ),
+            [typeof(PriorityQueue<TKey, TValue>)] = OfPriorityQueue<TKey, TValue>(),
+        };
+
+        static CollectionShape HashMap<TMap>(
+            Func<TMap, IEqualityComparer<TKey>> comparerOf,
+            Func<IEqualityComparer<TKey>?, TMap> create
+        )
+            where TMap : ICollection<KeyValuePair<TKey, TValue>> =>
+            Hashed<TMap, KeyValuePair<TKey, TValue>, TKey>(comparerOf, create, item => item.Key);
+
+        static CollectionShape SortedMap<TMap>(
+            Func<TMap, IComparer<TKey>> comparerOf,
+            Func<IComparer<TKey>?, TMap> create
+        )
+            where TMap : ICollection<KeyValuePair<TKey, TValue>> =>
+            Sorted<TMap, KeyValuePair<TKey, TValue>, TKey>(comparerOf, create);
+    }
+
+    // Enqueuing the items in heap order rebuilds the same heap, so items of equal priority keep their order.
+    private static CollectionShape OfPriorityQueue<T, TPriority>() =>
+        Mutable<PriorityQueue<T, TPriority>, (T, TPriority)>((queue, item) => queue.Enqueue(item.Item1, item.Item2))
+            .WithComparer<PriorityQueue<T, TPriority>, IComparer<TPriority>>(
+                queue => queue.Comparer,
+                by => new(by),
+                Comparer<TPriority>.Default
+            ) with
+        {
+            GetItems = queue => ((PriorityQueue<T, TPriority>)queue).UnorderedItems,
+        };
+
+    private static CollectionShape Mutable<TCollection, T>(Action<TCollection, T> add) =>
+        new()
+        {
+            ItemType = typeof(T),
+            Create = _ => Activator.CreateInstance<TCollection>()!,
+            Fill = (collection, items) =>
+            {
+                items.ForEach(item => add((TCollection)collection, (T)item!));
+                return collection;
+            },
+        };
+
+    private static CollectionShape Immutable<TCollection, T>(TCollection empty, Func<TCollection, T, TCollection> add)
+        where TCollection : class =>
+        new()
+        {
+            ItemType = typeof(T),
+            IsImmutable = true,
+            Create = _ => empty,
+            Fill = FillImmutable(add),
+        };
+
+    private static Func<object, List<object?>, object> FillImmutable<TCollection, T>(
+        Func<TCollection, T, TCollection> add
+    ) => (empty, items) => items.Aggregate((TCollection)empty, (result, item) => add(result, (T)item!))!;
+
+    private static CollectionShape Keyed<TCollection, T>()
+        where TCollection : ICollection<T> =>
+        Mutable<TCollection, T>((collection, item) => collection.Add(item)) with
+        {
+            Contains = (collection, item) => ((TCollection)collection).Contains((T)item!),
+        };
+
+    private static CollectionShape Sorted<TCollection, T, TKey>(
+        Func<TCollection, IComparer<TKey>> comparerOf,
+        Func<IComparer<TKey>?, TCollection> create
+    )
+        where TCollection : ICollection<T> =>
+        Keyed<TCollection, T>().WithComparer(comparerOf, create, (IComparer<TKey>)Comparer<TKey>.Default);
+
+    private static CollectionShape Hashed<TCollection, T, TKey>(
+        Func<TCollection, IEqualityComparer<TKey>> comparerOf,
+        Func<IEqualityComparer<TKey>?, TCollection> create,
+        Func<T, TKey> keyOf
+    )
+        where TCollection : ICollection<T> =>
+        Keyed<TCollection, T>()
+            .WithComparer(comparerOf, create, (IEqualityComparer<TKey>)EqualityComparer<TKey>.Default) with
+        {
+            CreateFinder = collection =>
+            {
+                var byKey = ((TCollection)collection).ToLookup(keyOf, comparerOf((TCollection)collection));
+                return other => other is T item ? byKey[keyOf(item)].Cast<object?>().FirstOrDefault() : null;
+            },
+        };
+
+    private CollectionShape WithComparer<TCollection, TComparer>(
+        Func<TCollection, TComparer> comparerOf,
+        Func<TComparer?, TCollection> create,
+        TComparer defaultComparer
+    )
+        where TComparer : class =>
+        this with
+        {
+            UsesComparer = true,
+            ArgumentTypes = [typeof(TComparer)],
+            GetArguments = collection => [UnlessDefault(comparerOf((TCollection)collection), defaultComparer)],
+            Create = arguments => create((TComparer?)arguments[0])!,
+        };
+
+    private CollectionShape WithValueComparer<TMap, TValue>(
+        Func<TMap, IEqualityComparer<TValue>> comparerOf,
+        Func<TMap, IEqualityComparer<TValue>?, TMap> apply
+    ) =>
+        this with
+        {
+            ArgumentTypes = [.. ArgumentTypes, typeof(IEqualityComparer<TValue>)],
+            GetArguments = map =>
+                [.. GetArguments(map), UnlessDefault(comparerOf((TMap)map), EqualityComparer<TValue>.Default)],
+            Create = arguments => apply((TMap)Create(arguments), (IEqualityComparer<TValue>?)arguments[1])!,
+        };
+
+    private CollectionShape AsImmutable<TCollection, T>(Func<TCollection, T, TCollection> add) =>
+        this with
+        {
+            IsImmutable = true,
+            Fill = FillImmutable(add),
+        };
+
+    /// <summary>A stack enumerates its newest item first, but must be filled with its oldest item first.</summary>
+    private CollectionShape Reversed<T>() => this with { GetItems = stack => ((IEnumerable<T>)stack).Reverse() };
+
+    private static object? UnlessDefault(object comparer, object defaultComparer) =>
+        comparer.Equals(defaultComparer) ? null : comparer;
+}

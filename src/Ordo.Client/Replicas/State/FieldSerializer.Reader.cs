@@ -1,0 +1,169 @@
+using System.Text.Json;
+
+namespace Ordo.Client;
+
+internal sealed partial class FieldSerializer
+{
+    /// <summary>Reads one object graph, in the order in which it was written.</summary>
+    private sealed class Reader(FieldSerializer serializer)
+    {
+        // A level of the graph takes up to two levels of JSON: an object, and the array of its items.
+        private static readonly JsonDocumentOptions Options = new() { MaxDepth = (2 * MaxDepth) + 4 };
+
+        private readonly Dictionary<int, object> _objects = [];
+        private readonly Dictionary<string, Type?> _types = [];
+
+        /// <summary>Sets and dictionaries are filled last, because a key in a cycle is incomplete until then.</summary>
+        private readonly List<Action> _fills = [];
+
+        public object? Read(ReadOnlyMemory<byte> data)
+        {
+            using var document = JsonDocument.Parse(data, Options);
+            var root = ReadValue(document.RootElement[0], serializer._root, owner: null);
+            foreach (var postponed in document.RootElement.EnumerateArray().Skip(1))
+            {
+                var value = _objects[postponed.GetProperty(ReferenceProperty).GetInt32()];
+                ReadFields(postponed, value, TypeShape.Of(value.GetType()), owner: null);
+            }
+
+            _fills.ForEach(fill => fill());
+            return root;
+        }
+
+        private object? ReadValue(JsonElement json, Type declared, StateField? owner)
+        {
+            if (json.ValueKind == JsonValueKind.Null)
+            {
+                return null;
+            }
+
+            if (json.ValueKind != JsonValueKind.Object)
+            {
+                return ReadScalar(json, TypeShape.Of(declared), owner);
+            }
+
+            if (json.TryGetProperty(ReferenceProperty, out var reference))
+            {
+                return _objects.GetValueOrDefault(reference.GetInt32())
+                    ?? throw Invalid(owner, "an immutable collection or a comparer is part of a cycle");
+            }
+
+            if (json.TryGetProperty(StaticProperty, out var name))
+            {
+                return serializer._statics.GetValueOrDefault(name.GetString()!)
+                    ?? throw Invalid(owner, $"the static field {name} does not exist");
+            }
+
+            var shape = ReadShape(json, declared, owner);
+            if (shape.IsScalar)
+            {
+                var content = json.TryGetProperty(ValueProperty, out var found) ? found : json;
+                return Register(json, ReadScalar(content, shape, owner)!);
+            }
+
+            if (shape.Collection is { } collection)
+            {
+                return ReadCollection(json, collection, owner);
+            }
+
+            var value = Register(json, shape.CreateInstance());
+            ReadFields(json, value, shape, owner);
+            return value;
+        }
+
+        private TypeShape ReadShape(JsonElement json, Type declared, StateField? owner)
+        {
+            var expected = TypeShape.Of(declared).Type;
+            var type = expected;
+            if (json.TryGetProperty(TypeProperty, out var property))
+            {
+                var name = property.GetString()!;
+                if (!_types.TryGetValue(name, out var found))
+                {
+                    _types[name] = found = serializer.FindType(name);
+                }
+
+                type = found ?? throw Invalid(owner, $"the type {name} is unknown");
+            }
+
+            var shape = TypeShape.Of(type);
+            return shape.Problem is null && type.IsAssignableTo(expected) && (shape.IsScalar || !type.IsAbstract)
+                ? shape
+                : throw Invalid(owner, $"the type {type} is not allowed there");
+        }
+
+        private object? ReadScalar(JsonElement json, TypeShape shape, StateField? owner)
+        {
+            try
+            {
+                return shape.IsScalar ? Scalars.Read(json, shape.Type) : throw new JsonException();
+            }
+            catch (Exception failure) when (failure is JsonException or FormatException)
+            {
+                throw Invalid(owner, $"the saved value is not of type {TypeShape.Format(shape.Type)}");
+            }
+        }
+
+        private object ReadCollection(JsonElement json, CollectionShape collection, StateField? owner)
+        {
+            if (!json.TryGetProperty(ItemsProperty, out var saved))
+            {
+                throw Invalid(owner, "the saved value is not a collection");
+            }
+
+            var arguments = new object?[collection.ArgumentTypes.Length];
+            if (json.TryGetProperty(ArgumentsProperty, out var given))
+            {
+                arguments = [.. collection.ArgumentTypes.Select((type, index) => ReadValue(given[index], type, owner))];
+            }
+
+            var value = collection.Create(arguments);
+            if (!collection.IsImmutable)
+            {
+                Register(json, value);
+            }
+
+            var items = new List<object?>(saved.GetArrayLength());
+            foreach (var item in saved.EnumerateArray())
+            {
+                items.Add(ReadValue(item, collection.ItemType, owner));
+            }
+
+            if (collection is { UsesComparer: true, IsImmutable: false })
+            {
+                _fills.Add(() => collection.Fill(value, items));
+                return value;
+            }
+
+            return Register(json, collection.Fill(value, items));
+        }
+
+        private void ReadFields(JsonElement json, object value, TypeShape shape, StateField? owner)
+        {
+            foreach (var property in json.EnumerateObject())
+            {
+                if (shape.FindField(property.Name) is { } field)
+                {
+                    field.Info.SetValue(value, ReadValue(property.Value, field.Info.FieldType, field.Within(owner)));
+                }
+                else if (property.Name is not (IdProperty or ReferenceProperty or TypeProperty))
+                {
+                    throw Invalid(owner, $"{TypeShape.Format(shape.Type)} has no field or property {property.Name}");
+                }
+            }
+        }
+
+        private object Register(JsonElement json, object value)
+        {
+            if (json.TryGetProperty(IdProperty, out var id))
+            {
+                _objects[id.GetInt32()] = value;
+            }
+
+            return value;
+        }
+
+        private JsonException Invalid(StateField? owner, string problem) =>
+            new($"{owner?.ToString() ?? TypeShape.Format(serializer._root)} cannot be restored: {problem}.");
+    }
+}

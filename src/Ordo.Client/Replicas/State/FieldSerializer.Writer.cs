@@ -1,0 +1,188 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using System.Text.Json;
+
+namespace Ordo.Client;
+
+internal sealed partial class FieldSerializer
+{
+    /// <summary>The names of the types that have been written. A name is null if it would not be found again.</summary>
+    private readonly ConcurrentDictionary<Type, string?> _typeNames = new();
+
+    private string? NameOf(Type type) =>
+        _typeNames.GetOrAdd(
+            type,
+            static (type, serializer) => serializer.FindType(type.ToString()) == type ? type.ToString() : null,
+            this
+        );
+
+    /// <summary>Writes one object graph.</summary>
+    private sealed class Writer(FieldSerializer serializer, Utf8JsonWriter json)
+    {
+        private readonly Dictionary<object, int> _ids = new(ReferenceEqualityComparer.Instance);
+        private readonly Queue<(object Value, StateField? Owner)> _postponed = new();
+
+        public static byte[] Write(FieldSerializer serializer, object? root)
+        {
+            var buffer = new ArrayBufferWriter<byte>();
+            using (var json = new Utf8JsonWriter(buffer))
+            {
+                new Writer(serializer, json).WriteGraph(root);
+            }
+
+            return buffer.WrittenSpan.ToArray();
+        }
+
+        private void WriteGraph(object? root)
+        {
+            json.WriteStartArray();
+            WriteValue(root, serializer._root, owner: null, depth: 0);
+            while (_postponed.TryDequeue(out var next))
+            {
+                json.WriteStartObject();
+                json.WriteNumber(ReferenceProperty, _ids[next.Value]);
+                WriteFields(next.Value, TypeShape.Of(next.Value.GetType()), next.Owner, depth: 0);
+                json.WriteEndObject();
+            }
+
+            json.WriteEndArray();
+        }
+
+        private void WriteValue(object? value, Type declared, StateField? owner, int depth)
+        {
+            if (value is null)
+            {
+                json.WriteNullValue();
+                return;
+            }
+
+            var shape = TypeShape.Of(value.GetType());
+            if ((depth > MaxDepth ? "it is nested too deeply" : shape.Problem) is { } problem)
+            {
+                throw Unsupported(owner, shape, problem);
+            }
+
+            var isDeclaredType = shape.Type == TypeShape.Of(declared).Type;
+            if (isDeclaredType && shape is { IsScalar: true, HasIdentity: false })
+            {
+                WriteScalar(value, shape, owner);
+                return;
+            }
+
+            json.WriteStartObject();
+            if (!shape.HasIdentity || !TryWriteReference(value, shape, owner))
+            {
+                if (!isDeclaredType)
+                {
+                    var name = serializer.NameOf(shape.Type)
+                        ?? throw Unsupported(owner, shape, "no declared type of the state is from the same assembly");
+                    json.WriteString(TypeProperty, name);
+                }
+
+                WriteContent(value, shape, owner, depth);
+            }
+
+            json.WriteEndObject();
+        }
+
+        /// <summary>Refers to an object that the reader already has. Otherwise, gives the object an ID.</summary>
+        private bool TryWriteReference(object value, TypeShape shape, StateField? owner)
+        {
+            if (_ids.TryGetValue(value, out var id))
+            {
+                json.WriteNumber(ReferenceProperty, id);
+                return true;
+            }
+
+            if (serializer._staticNames.TryGetValue(value, out var name))
+            {
+                if (shape.Fields.All(IsConstant))
+                {
+                    json.WriteString(StaticProperty, name);
+                    return true;
+                }
+
+                // A reference would lose changes to the object, and a copy would no longer equal the static field.
+                if (!shape.HasValueEquality)
+                {
+                    throw Unsupported(owner, shape, $"it refers to the mutable static object {name}");
+                }
+            }
+
+            json.WriteNumber(IdProperty, _ids.Count);
+            _ids.Add(value, _ids.Count);
+            return false;
+        }
+
+        private static bool IsConstant(StateField field) =>
+            field.Info.IsInitOnly && TypeShape.Of(field.Info.FieldType) is { IsScalar: true, HasIdentity: false };
+
+        private void WriteContent(object value, TypeShape shape, StateField? owner, int depth)
+        {
+            if (shape.IsScalar)
+            {
+                json.WritePropertyName(ValueProperty);
+                WriteScalar(value, shape, owner);
+            }
+            else if (shape.Collection is { } collection)
+            {
+                WriteCollection(value, collection, owner, depth);
+            }
+            else if (shape.HasIdentity && depth >= InlineDepth)
+            {
+                _postponed.Enqueue((value, owner));
+            }
+            else
+            {
+                WriteFields(value, shape, owner, depth);
+            }
+        }
+
+        private void WriteCollection(object value, CollectionShape collection, StateField? owner, int depth)
+        {
+            var arguments = collection.GetArguments(value);
+            if (arguments.Any(argument => argument is not null))
+            {
+                json.WriteStartArray(ArgumentsProperty);
+                foreach (var (argument, type) in arguments.Zip(collection.ArgumentTypes))
+                {
+                    WriteValue(argument, type, owner, depth + 1);
+                }
+
+                json.WriteEndArray();
+            }
+
+            json.WriteStartArray(ItemsProperty);
+            foreach (var item in collection.GetItems(value))
+            {
+                WriteValue(item, collection.ItemType, owner, depth + 1);
+            }
+
+            json.WriteEndArray();
+        }
+
+        private void WriteFields(object value, TypeShape shape, StateField? owner, int depth)
+        {
+            foreach (var field in shape.Fields)
+            {
+                json.WritePropertyName(field.Name);
+                WriteValue(field.Info.GetValue(value), field.Info.FieldType, field.Within(owner), depth + 1);
+            }
+        }
+
+        private void WriteScalar(object value, TypeShape shape, StateField? owner)
+        {
+            try
+            {
+                Scalars.Write(json, value, shape.Type);
+            }
+            catch (NotSupportedException)
+            {
+                throw Unsupported(owner, shape, "this value is not supported");
+            }
+        }
+
+        private NotSupportedException Unsupported(StateField? owner, TypeShape shape, string problem) =>
+            new(serializer.Describe(owner, shape.Type, problem));
+    }
+}

@@ -1,0 +1,392 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Collections.ObjectModel;
+using System.Numerics;
+using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Ordo.Client.Tests.Replicas;
+
+/// <summary>A state is either restored exactly or rejected with the name of the field at fault.</summary>
+public sealed class CheckpointFormatTests
+{
+    [Fact]
+    public void Fields_and_properties_of_every_accessibility_are_restored()
+    {
+        var state = new Derived();
+        state.Change();
+        Assert.NotEqual(new Derived().ToString(), state.ToString());
+        Assert.Equal(state.ToString(), Restore(state).ToString());
+    }
+
+    [Fact]
+    public void Scalars_are_restored_exactly()
+    {
+        object[] values =
+        [
+            .. new object[] { true, 'x', '\uD83D', "é😀", "cut \uD83D", (byte)1, long.MinValue, ulong.MaxValue },
+            .. new object[] { double.NaN, float.NegativeInfinity, 0.1 + 0.2, 1.50m, Int128.MaxValue, (Half)1 },
+            .. new object[] { BigInteger.Pow(10, 50), DayOfWeek.Friday, (DayOfWeek)99, Guid.NewGuid() },
+            .. new object[] { DateTime.Now, DateTime.UtcNow, DateTime.MaxValue, DateTimeOffset.Now, TimeSpan.MinValue },
+            .. new object[]
+            {
+                DateOnly.MaxValue,
+                TimeOnly.MaxValue,
+                new Uri("a/b#c", UriKind.Relative),
+                new Version(1, 2),
+            },
+            .. new object[] { (1, "a"), Tuple.Create(1), KeyValuePair.Create(1, 2L), new Point(1, 2) },
+        ];
+        Assert.Equal(values, RestoreValue(values));
+        Assert.Equal((5, null), RestoreValue<(int?, Point?)>((5, null)));
+        Assert.Equal(new Point(1, 2), RestoreValue<Point?>(new Point(1, 2)));
+        Assert.Equal([1, 2], RestoreValue(new byte[] { 1, 2 }));
+        Assert.Equal("ab", RestoreValue(new StringBuilder("a").Append('b')).ToString());
+        Assert.Equal("{ \"a\": 1 }", RestoreValue(JsonElement.Parse("{ \"a\": 1 }")).GetRawText());
+    }
+
+    [Fact]
+    public void Collections_keep_their_type_and_order()
+    {
+        int[] items = [3, 1, 2];
+        IEnumerable<int>[] collections =
+        [
+            items,
+            [.. items],
+            [7],
+            new List<int>(items),
+            new LinkedList<int>(items),
+            new Stack<int>(items),
+            new Queue<int>(items),
+            new HashSet<int>(items),
+            new SortedSet<int>(items),
+            new ConcurrentStack<int>(items),
+            new ConcurrentQueue<int>(items),
+            new ReadOnlyCollection<int>(items),
+            ImmutableArray.Create(items),
+            ImmutableList.Create(items),
+            ImmutableStack.Create(items),
+            ImmutableQueue.Create(items),
+            ImmutableHashSet.Create(items),
+            ImmutableSortedSet.Create(items),
+        ];
+        Assert.All(collections.Zip(RestoreValue(collections)), pair =>
+        {
+            Assert.IsType(pair.First.GetType(), pair.Second);
+            Assert.Equal(pair.First.ToList(), pair.Second.ToList());
+        });
+        Assert.Equal(
+            6,
+            RestoreValue(
+                new[,]
+                {
+                    { 1, 2, 3 },
+                    { 4, 5, 6 },
+                }
+            )[1, 2]
+        );
+        Assert.True(RestoreValue(default(ImmutableArray<int>)).IsDefault);
+    }
+
+    [Fact]
+    public void A_priority_queue_keeps_the_order_of_equal_priorities()
+    {
+        var queue = new PriorityQueue<int, int>(Enumerable.Range(0, 50).Select(item => (item, item % 3)));
+        queue.Dequeue();
+        var restored = RestoreValue(queue);
+        Assert.All(Enumerable.Range(0, 49), _ => Assert.Equal(queue.Dequeue(), restored.Dequeue()));
+    }
+
+    [Fact]
+    public void Comparers_are_restored()
+    {
+        var byCase = StringComparer.OrdinalIgnoreCase;
+        var source = new Dictionary<string, int>(byCase) { ["a"] = 1, ["b"] = 2 };
+        IReadOnlyDictionary<string, int>[] maps =
+        [
+            source,
+            source.AsReadOnly(),
+            source.ToImmutableDictionary(byCase),
+            source.ToImmutableSortedDictionary(byCase),
+            new ConcurrentDictionary<string, int>(source, byCase),
+            new OrderedDictionary<string, int>(source, byCase),
+            new SortedDictionary<string, int>(source, byCase),
+            new SortedList<string, int>(source, byCase),
+        ];
+        Assert.All(RestoreValue(maps), map => Assert.Equal(2, map["B"]));
+        Assert.Equal([3, 2, 1], RestoreValue(new SortedSet<int>([1, 2, 3], new Direction(-1))).ToList());
+        Assert.Equal(1, RestoreValue(new Dictionary<(string, int), int> { [("a", 2)] = 1 })[("a", 2)]);
+        Assert.Contains(null, RestoreValue(new HashSet<string?> { "a", null }));
+    }
+
+    [Fact]
+    public void Derived_types_and_constants_are_restored()
+    {
+        var restored = RestoreValue<List<Figure>>([new Circle(2), new Labeled<int>(3)]);
+        Assert.Equal([new Circle(2), new Labeled<int>(3)], restored);
+        Assert.Same(Status.Open, RestoreValue(Status.Open));
+    }
+
+    [Fact]
+    public void Shared_references_and_long_cycles_are_restored()
+    {
+        var nodes = Enumerable.Range(0, 20_000).Select(_ => new Node()).ToList();
+        foreach (var (node, next) in nodes.Zip([.. nodes.Skip(1), nodes[0]]))
+        {
+            node.Next = next;
+            node.Neighbors.Add(next);
+        }
+
+        var restored = RestoreValue(nodes);
+        Assert.Same(restored[0], restored[^1].Next);
+        Assert.Contains(restored[501], restored[500].Neighbors);
+    }
+
+    [Fact]
+    public void Excluded_and_new_fields_get_their_initial_values()
+    {
+        var restored = Restore(new WithCache { Count = 2, Cache = () => 9 });
+        Assert.Equal((2, 1), (restored.Count, restored.Cache()));
+        Assert.Equal(5, Decode<WithCache>("{}").Count);
+    }
+
+    [Theory]
+    [InlineData("""{"Other":1}""", "has no field or property Other")]
+    [InlineData("""{"Value":1}""", "Value cannot be restored")]
+    [InlineData("""{"Value":{"$type":"System.IO.FileStream"}}""", "not allowed")]
+    [InlineData("""{"Value":{"$type":"Xunit.FactAttribute, xunit.v3.core"}}""", "unknown")]
+    public void A_checkpoint_that_does_not_fit_the_type_is_rejected(string json, string reason) =>
+        Assert.Contains(
+            reason,
+            Assert.Throws<NotSupportedException>(() => Decode<Box<object>>(json)).Message,
+            StringComparison.Ordinal
+        );
+
+    [Fact]
+    public void Types_that_cannot_be_saved_are_rejected_at_start()
+    {
+        AssertRejected<Box<Action>>("Box<Action>.Value");
+        AssertRejected<Box<Dictionary<int, List<Func<int>>>>>(".Value", "delegates");
+        AssertRejected<Box<IReadOnlyList<Box<Random>>>>("Box<Random>.Value");
+        AssertRejected<Box<Stream>>(".Value", "Stream");
+        AssertRejected<Box<IServiceProvider>>(".Value");
+        AssertRejected<Box<Lazy<int>>>(".Value");
+        AssertRejected<Box<nint>>(".Value");
+        AssertRejected<Box<Buffer>>(".Value", "inline");
+        AssertRejected<Box<Bag>>(".Value", "derives from a collection");
+        AssertRejected<Box<IJob>>("Job.Run");
+        AssertRejected<WithLambdaComparer>("WithLambdaComparer.Sorted");
+    }
+
+    [Fact]
+    public void Values_that_cannot_be_saved_are_rejected_before_a_checkpoint()
+    {
+        object[] values = [Enumerable.Range(1, 3).Where(item => item > 1), new Action(() => { }), Node.Sentinel];
+        Assert.All(values, value =>
+        {
+            var failure = Assert.Throws<NotSupportedException>(() => RestoreValue<(object, Node?)>((value, null)));
+            Assert.Contains(".Value cannot be saved", failure.Message, StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
+    public void Verification_finds_what_comparing_json_would_miss()
+    {
+        var shared = new List<int>();
+        AssertLost(new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase), "has a different comparer");
+        AssertLost<List<int>[]>([shared, shared], "does not share");
+        AssertLost(new Stack<int>([1, 2]), "has a different value");
+        AssertLost<object>(1, "has a different value");
+        AssertLost<Base>(new Derived(), "has type Base instead of Derived");
+        AssertLost(new GetOnly { All = { 1 } }, "GetOnly.All has 0 items instead of 1");
+    }
+
+    [Fact]
+    public void Verification_accepts_a_hash_table_in_another_order_and_copies_of_immutable_values()
+    {
+        var circle = new Circle(1);
+        var original = new Dictionary<string, Circle>
+        {
+            ["a"] = circle,
+            ["b"] = circle,
+            ["c"] = new(2),
+        };
+        var copy = new Dictionary<string, Circle>
+        {
+            ["c"] = new(2),
+            ["b"] = new(1),
+            ["a"] = new(1),
+        };
+        Assert.Null(FieldComparer.FindStateDifference(original, copy));
+    }
+
+    [Fact]
+    public void A_command_whose_json_loses_data_is_rejected()
+    {
+        var json = new ReplicaOptions().Json;
+        var failure = Assert.Throws<ArgumentException>(() =>
+            CommandsOf<Handler<GetOnly>>.Find().Write(new GetOnly { All = { 1 } }, json)
+        );
+        Assert.Contains("GetOnly.All", failure.Message, StringComparison.Ordinal);
+        Assert.Throws<ArgumentException>(() => CommandsOf<Handler<Base>>.Find().Write<Base>(new Derived(), json));
+
+        var order = new Order([1, 2], ("a", 1), 5, new byte[] { 1, 2, 3 }.AsMemory(1)) { Note = "local" };
+        Assert.NotEmpty(CommandsOf<Handler<Order>>.Find().Write(order, json));
+    }
+
+    private static T Restore<T>(T state)
+        where T : class, new() =>
+        new CheckpointFormat<T>(null).Decode(new CheckpointFormat<T>(null).Encode(state, [])).State;
+
+    private static T RestoreValue<T>(T value) => Restore(new Box<T> { Value = value }).Value;
+
+    private static T Decode<T>(string json)
+        where T : class, new() => new CheckpointFormat<T>(null).Decode(Encoding.UTF8.GetBytes($"[]\n[{json}]")).State;
+
+    private static void AssertRejected<T>(params string[] parts)
+        where T : class, new()
+    {
+        var failure = Assert.Throws<ArgumentException>(() => new CheckpointFormat<T>(null));
+        Assert.All(parts, part => Assert.Contains(part, failure.Message, StringComparison.Ordinal));
+    }
+
+    private static void AssertLost<T>(T value, string reason)
+    {
+        var format = new CheckpointFormat<Box<T>>(new PlainJson<Box<T>>());
+        var failure = Assert.Throws<NotSupportedException>(() => format.Encode(new Box<T> { Value = value }, []));
+        Assert.Contains(reason, failure.Message, StringComparison.Ordinal);
+    }
+
+    private sealed class PlainJson<T> : IReplicaSerializer<T>
+        where T : class
+    {
+        public byte[] Serialize(T state) => JsonSerializer.SerializeToUtf8Bytes(state);
+
+        public T Deserialize(ReadOnlyMemory<byte> data) => JsonSerializer.Deserialize<T>(data.Span)!;
+    }
+
+    private sealed class Box<T>
+    {
+        public T Value { get; init; } = default!;
+    }
+
+    private sealed class Handler<TCommand> : IReplicated<TCommand, int>
+    {
+        public int Apply(TCommand command) => 0;
+    }
+
+    private class Base
+    {
+        private int _count;
+
+        public virtual void Change() => _count += 1;
+
+        public override string ToString() => $"{_count}";
+    }
+
+    private sealed class Derived : Base
+    {
+        private readonly List<int> _prefilled = [1, 2, 3];
+        private readonly Lock _gate = new();
+        private int _count;
+
+        public HashSet<int> GetOnly { get; } = [];
+
+        public string? PrivateSetter { get; private set; } = "initial";
+
+        [JsonIgnore]
+        public Counter Nested { get; } = new(0);
+
+        public override void Change()
+        {
+            lock (_gate)
+            {
+                base.Change();
+                _count += 2;
+                _prefilled.Remove(2);
+                GetOnly.Add(4);
+                PrivateSetter = null;
+                Nested.Increment();
+            }
+        }
+
+        public override string ToString() =>
+            $"{base.ToString()} {_count} {string.Join(',', _prefilled)} {GetOnly.Sum()} {PrivateSetter} {Nested}";
+    }
+
+    private sealed class Counter(int value)
+    {
+#pragma warning disable MA0143 // The state is deliberately kept in a captured parameter.
+        public void Increment() => value++;
+#pragma warning restore MA0143
+
+        public override string ToString() => $"{value}";
+    }
+
+    private sealed class GetOnly
+    {
+        public HashSet<int> All { get; } = [];
+    }
+
+    private sealed class WithCache
+    {
+        public int Count { get; init; } = 5;
+
+        [field: NonSerialized]
+        public Func<int> Cache { get; init; } = () => 1;
+    }
+
+    private sealed class WithLambdaComparer
+    {
+        public SortedSet<int> Sorted { get; } = new(Comparer<int>.Create((x, y) => y - x));
+    }
+
+    private sealed class Direction(int sign) : Comparer<int>
+    {
+        public override int Compare(int x, int y) => sign * x.CompareTo(y);
+    }
+
+    private sealed class Node
+    {
+        public static readonly Node Sentinel = new();
+
+        public Node? Next { get; set; }
+
+        public HashSet<Node> Neighbors { get; } = [];
+    }
+
+    private sealed class Status(string name)
+    {
+        public static Status Open { get; } = new("open");
+
+        public string Name { get; } = name;
+    }
+
+    private sealed class Bag : List<int>;
+
+    private interface IJob;
+
+    private sealed record Job(Action Run) : IJob;
+
+    private abstract record Figure;
+
+    private sealed record Circle(int Radius) : Figure;
+
+    private sealed record Labeled<T>(T Label) : Figure;
+
+    private sealed record Order(IReadOnlyList<int> Items, (string, int) Pair, object Extra, Memory<byte> Bytes)
+    {
+        [JsonIgnore]
+        public string? Note { get; init; }
+    }
+
+    private readonly record struct Point(int X, int Y);
+
+    [InlineArray(4)]
+    private struct Buffer
+    {
+        private int _first;
+    }
+}

@@ -1,0 +1,103 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Ordo.Client;
+using Ordo.Server.Tests.Embedded;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Topics;
+
+/// <summary>How a replica affects the start and the health of its application.</summary>
+public sealed class ReplicaHostingTests
+{
+    private static readonly ReplicaOptions WaitsToJoin = new() { StartTimeout = Timeout.InfiniteTimeSpan };
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_stuck_replica_fails_every_health_check_until_the_command_is_skipped()
+    {
+        await using var programs = new HostedPrograms();
+        var host = await programs.StartAsync(services: services =>
+            services.AddReplica<Tally>("tally", WaitsToJoin).AddHealthChecks().AddOrdo().AddOrdoMember()
+        );
+        var tally = host.Services.GetRequiredService<IReplica<Tally>>();
+        await UntilHealthAsync(host, HealthStatus.Healthy);
+
+        await Assert.ThrowsAsync<OrdoUnknownException>(() => tally.SubmitAsync(-1, Cancellation));
+        var report = await CheckAsync(host);
+        Assert.Equal(["ordo", "ordo-member", "ordo-replica-tally"], report.Entries.Keys.Order(StringComparer.Ordinal));
+        Assert.All(report.Entries.Values, entry => Assert.Equal(HealthStatus.Unhealthy, entry.Status));
+        Assert.Contains("offset 1", report.Entries["ordo-replica-tally"].Description, StringComparison.Ordinal);
+
+        await tally.Topic.SkipAsync(1, Cancellation);
+        await UntilHealthAsync(host, HealthStatus.Healthy);
+    }
+
+    [Fact]
+    public async Task A_replica_that_cannot_checkpoint_degrades_the_health_check_of_its_client()
+    {
+        await using var programs = new HostedPrograms();
+        var host = await programs.StartAsync(services: services => services.AddHealthChecks().AddOrdo());
+        var topic = HostedPrograms.ClientOf(host).Topic("tally");
+        var options = new ReplicaOptions { CheckpointEvery = 1 };
+        await using (var tally = await topic.JoinAsync(new Tally.LossySerializer(), options, Cancellation))
+        {
+            await tally.SubmitAsync(1, Cancellation);
+            await UntilHealthAsync(host, HealthStatus.Degraded);
+            Assert.Contains(
+                "Tally._sum",
+                (await CheckAsync(host)).Entries["ordo"].Description,
+                StringComparison.Ordinal
+            );
+        }
+
+        await UntilHealthAsync(host, HealthStatus.Healthy);
+    }
+
+    [Fact]
+    public async Task The_host_starts_without_a_cluster_and_the_replica_joins_later()
+    {
+        await using var cluster = new Cluster(1);
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder
+            .Services.AddOrdoClient(options => options.Endpoints.Add($"127.0.0.1:{cluster.Members[0].ApiPort}"))
+            .AddReplica<Tally>("tally", new ReplicaOptions { StartTimeout = TimeSpan.FromMilliseconds(10) })
+            .AddHealthChecks();
+        using var host = builder.Build();
+        await host.StartAsync(Cancellation).WaitAsync(Until.Limit, Cancellation);
+
+        var tally = host.Services.GetRequiredService<IReplica<Tally>>();
+        Assert.Equal(HealthStatus.Unhealthy, (await CheckAsync(host)).Status);
+        Assert.Throws<OrdoNotDoneException>(() => tally.Read(state => state.Sum));
+        await Assert.ThrowsAsync<OrdoNotDoneException>(() => tally.SubmitAsync(1, Cancellation));
+
+        await cluster.StartAsync(1);
+        await UntilHealthAsync(host, HealthStatus.Healthy);
+        Assert.Equal(2, await tally.SubmitAsync(2, Cancellation));
+        await host.StopAsync(Cancellation);
+    }
+
+    [Fact]
+    public async Task A_state_that_cannot_be_saved_fails_the_start()
+    {
+        await using var programs = new HostedPrograms();
+        var failure = await Assert.ThrowsAsync<ArgumentException>(() =>
+            programs.StartAsync(services: services => services.AddReplica<WithCallback>("callback"))
+        );
+        Assert.Contains("WithCallback.OnChange", failure.Message, StringComparison.Ordinal);
+    }
+
+    private static Task<HealthReport> CheckAsync(IHost host) =>
+        host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Cancellation);
+
+    private static Task UntilHealthAsync(IHost host, HealthStatus status) =>
+        Until.TrueAsync($"the application is {status}", async () => (await CheckAsync(host)).Status == status);
+
+    private sealed class WithCallback : IReplicated<int, int>
+    {
+        public Action? OnChange { get; set; }
+
+        public int Apply(int command) => command;
+    }
+}

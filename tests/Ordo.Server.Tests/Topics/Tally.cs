@@ -1,0 +1,34 @@
+using System.Text.Json;
+using Ordo.Client;
+
+namespace Ordo.Server.Tests.Topics;
+
+/// <summary>A replicated state that <see cref="JsonSerializer"/> would restore as empty.</summary>
+internal sealed class Tally : IReplicated<int, int>
+{
+    private int _sum;
+
+    public HashSet<int> All { get; } = [];
+
+    public int Sum => _sum;
+
+    public int Apply(int command)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(command);
+        All.Add(command);
+        return _sum += command;
+    }
+
+    /// <summary>Forgets the private field.</summary>
+    internal sealed class LossySerializer : IReplicaSerializer<Tally>
+    {
+        public byte[] Serialize(Tally state) => JsonSerializer.SerializeToUtf8Bytes(state.All);
+
+        public Tally Deserialize(ReadOnlyMemory<byte> data)
+        {
+            var state = new Tally();
+            state.All.UnionWith(JsonSerializer.Deserialize<int[]>(data.Span)!);
+            return state;
+        }
+    }
+}
