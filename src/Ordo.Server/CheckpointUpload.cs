@@ -33,7 +33,7 @@ internal sealed class CheckpointUpload(MemberHost member, Principal principal, s
     }
 
     /// <summary>Makes what was added the state that stands for all messages up to an offset.</summary>
-    public async Task<CommandOutcome> SealAsync(long offset)
+    public async Task<CommandOutcome> SealAsync(long offset, ulong topicId)
     {
         if (_length > 0 || _parts == 0)
         {
@@ -46,7 +46,7 @@ internal sealed class CheckpointUpload(MemberHost member, Principal principal, s
 
         return await member.SubmitAsync(
             principal,
-            new SealCheckpointCommand(topic, _id, _parts, offset),
+            new SealCheckpointCommand(topic, _id, _parts, offset, topicId),
             session: null,
             deadline
         );

@@ -240,6 +240,11 @@ public sealed partial class TopicTable : IStateFeature
     /// <summary>Creates a consumer, moves its cursor, or removes it if the offset is 0.</summary>
     private CommandResult Move(Topic topic, in TopicRequest request, Moment now)
     {
+        if (request.Offset > topic.Messages.Next)
+        {
+            return CommandStatus.NoMessage; // The consumer would skip messages that are not published yet.
+        }
+
         var name = Encoding.ASCII.GetString(request.Reader);
         if (!topic.Readers.TryGetValue(name, out var consumer))
         {

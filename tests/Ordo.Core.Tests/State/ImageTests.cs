@@ -247,7 +247,7 @@ public sealed class ImageTests
         );
         driver.Apply(publish);
         driver.Apply(new SetTopicCommand("ab", new TopicLimits(5, 600, 7000), Change: true));
-        driver.Apply(new MoveReaderCommand("ab", "r", 9));
+        driver.Apply(new MoveReaderCommand("ab", "r", 3));
         driver.Apply(new SkipMessageCommand("ab", 2));
         driver.Apply(new CheckpointPartCommand("ab", 7, 0, "y"u8.ToArray()));
         driver.Apply(new SealCheckpointCommand("ab", 7, 1, 1));
@@ -267,7 +267,7 @@ public sealed class ImageTests
             "0A 01 D00F E807 00 0174 78",
             "0A 02 D00F E807 00 00",
             $"0B 01 6B {digest} 01 E88FB2A002 00",
-            "0C 0172 0900000000000000 00",
+            "0C 0172 0300000000000000 00",
             "0D 0200000000000000",
             "0E 0700000000000000 00000000 0000000000000000 79",
             "0F 0700000000000000 0100000000000000",
