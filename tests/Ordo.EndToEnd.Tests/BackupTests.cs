@@ -205,7 +205,11 @@ public sealed class BackupTests
 
         var (_, state) = Read("open.backup");
         AccessRule[] admin = [new(Right.Admin, "")];
-        RestoredCluster.ChangeUsers(state, [new("boss", default, admin), new("fired", default, admin)]);
+        RestoredCluster.ChangeUsers(
+            state,
+            [new("boss", default, admin), new("fired", default, admin)],
+            DateTimeOffset.UtcNow
+        );
         await using (var file = File.Create(Path.Combine(cluster.Folder, "users.backup")))
         {
             BackupFile.Write(Guid.NewGuid(), state.Capture(), file.Write);

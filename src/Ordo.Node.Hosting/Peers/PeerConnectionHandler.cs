@@ -136,7 +136,7 @@ internal sealed partial class PeerConnectionHandler(
             else
             {
                 refusal = host.Take(hello with { IsAuthenticated = isAuthenticated });
-                HelloCodec.Write(answer, host.HelloTo(hello.From), hello.Level); // Refused or not: members meet before their cluster is formed.
+                HelloCodec.Write(answer, host.HelloTo(hello.From)); // Refused or not: members meet before their cluster is formed.
             }
 
             await connection.Transport.Output.WriteAsync(answer.WrittenMemory, limit.Token);

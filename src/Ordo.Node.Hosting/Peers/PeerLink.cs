@@ -6,7 +6,6 @@ using System.Security.Authentication;
 using Microsoft.Extensions.Logging;
 using Ordo.Machine;
 using Ordo.Node.Wire;
-using Ordo.State;
 
 namespace Ordo.Node.Hosting;
 
@@ -30,7 +29,6 @@ internal sealed partial class PeerLink : IAsyncDisposable
     private volatile FrameSender? _sender;
     private int _place;
     private bool _inClear; // For the next connection only: the peer may speak TLS by the one after it.
-    private int _greetedLevel = FeatureLevel.Known; // For the next greeting only: the peer may be a newer program by the one after it.
     private string? _lastProblem;
     private long _awaitedSince;
     private bool _warned;
@@ -93,9 +91,9 @@ internal sealed partial class PeerLink : IAsyncDisposable
                 }
             }
 
-            if (_greetedLevel < FeatureLevel.Known || _inClear)
+            if (_inClear)
             {
-                continue; // A member of before has refused a greeting of today, or one without certificates TLS: it gets its own at once.
+                continue; // The peer has no certificate, so the next attempt, without TLS, starts at once.
             }
 
             _place++;
@@ -143,8 +141,6 @@ internal sealed partial class PeerLink : IAsyncDisposable
     /// </summary>
     private async Task<Stream?> DialAsync(Socket socket)
     {
-        var level = _greetedLevel;
-        _greetedLevel = FeatureLevel.Known;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
         limit.CancelAfter(DialTimeout);
         await ConnectAsync(socket, Address, limit.Token);
@@ -170,7 +166,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
         var isGreeted = false;
         try
         {
-            isGreeted = await GreetAsync(stream, level, limit.Token);
+            isGreeted = await GreetAsync(stream, limit.Token);
             return isGreeted ? stream : null;
         }
         finally
@@ -182,15 +178,9 @@ internal sealed partial class PeerLink : IAsyncDisposable
         }
     }
 
-    private async Task<bool> GreetAsync(Stream stream, int level, CancellationToken stop)
+    private async Task<bool> GreetAsync(Stream stream, CancellationToken stop)
     {
-        var (first, hello, problem) = await GreetAsync(stream, _host.HelloTo(_peer), level, stop);
-        if (hello is null && HelloCodec.LevelOf(first) is var known && known < level)
-        {
-            _greetedLevel = known;
-            return false;
-        }
-
+        var (first, hello, problem) = await GreetAsync(stream, _host.HelloTo(_peer), stop);
         problem ??= hello!.From.Value == _peer.Value ? null : $"member {hello.From} answers there.";
         if (problem is not null)
         {
@@ -221,7 +211,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
             await using var stream = certificates is null
                 ? bare
                 : await PeerTls.DialAsync(bare, address.Host, certificates, limit.Token);
-            var (_, answer, problem) = await GreetAsync(stream, hello, FeatureLevel.Known, limit.Token);
+            var (_, answer, problem) = await GreetAsync(stream, hello, limit.Token);
             return (answer, problem);
         }
         catch (AuthenticationException)
@@ -238,12 +228,11 @@ internal sealed partial class PeerLink : IAsyncDisposable
     private static async Task<(byte[] First, Hello? Hello, string? Problem)> GreetAsync(
         Stream stream,
         Hello hello,
-        int level,
         CancellationToken stop
     )
     {
         var greeting = new ByteWriter();
-        HelloCodec.Write(greeting, hello, level);
+        HelloCodec.Write(greeting, hello);
         await stream.WriteAsync(greeting.WrittenMemory, stop);
 
         var pipe = PipeReader.Create(stream, new StreamPipeReaderOptions(leaveOpen: true));

@@ -118,6 +118,7 @@ internal abstract class Client
         Host target,
         Command command,
         SessionPlace? session,
-        Action<CommandAttempt, Ending, CommandResult> ended
-    ) => new CommandAttempt(World, target, command, session, ended).Start(PickDeadline());
+        Action<CommandAttempt, Ending, CommandResult> ended,
+        Principal principal = default
+    ) => new CommandAttempt(World, target, command, session, ended, principal).Start(PickDeadline());
 }

@@ -43,7 +43,8 @@ internal sealed class CommandAttempt(
         AfterTravel(() => End(ending, default));
     }
 
-    protected override MemberInput Input(Instant deadline) => new SubmitInput(this, command, session, deadline, principal);
+    protected override MemberInput Input(Instant deadline) =>
+        new SubmitInput(this, command, session, deadline, principal);
 
     protected override void Refused() => End(Ending.NotDone, default);
 

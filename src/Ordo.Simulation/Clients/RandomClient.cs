@@ -24,12 +24,19 @@ internal sealed class RandomClient(World world, int number, CommandGenerator gen
         }
     }
 
-    private void Send(GeneratedRequest request) => Try(Pick(), request.Command, request.Session, (_, _, result) =>
-        {
-            generator.OnResult(request.Command, result);
-            World.Counters.RequestsFenced += result.Status == CommandStatus.Restored ? 1 : 0;
-            Think();
-        }, request.Principal);
+    private void Send(GeneratedRequest request) =>
+        Try(
+            Pick(),
+            request.Command,
+            request.Session,
+            (_, _, result) =>
+            {
+                generator.OnResult(request.Command, result);
+                World.Counters.RequestsFenced += result.Status == CommandStatus.Restored ? 1 : 0;
+                Think();
+            },
+            request.Principal
+        );
 
     private void Read(Action<OrdoState> read, bool local)
     {

@@ -76,7 +76,8 @@ internal sealed class CommandGenerator
     /// <summary>Whether a command is about a sequence or topic of the generator.</summary>
     public static bool Owns(Command command)
     {
-        return Permissions.Of(command).Name.StartsWith(Prefix, StringComparison.Ordinal) && command is not ReleaseCommand;
+        return Permissions.Of(command).Name.StartsWith(Prefix, StringComparison.Ordinal)
+            && command is not ReleaseCommand;
     }
 
     public static string TopicName(SeededRandom random) => $"{Prefix}topic.{random.Below(2)}";
@@ -96,7 +97,11 @@ internal sealed class CommandGenerator
         }
 
         var number = (ulong)_random.Between(1, 6);
-        return new GeneratedRequest(command, new SessionPlace(SessionId(), number, _random.Chance(0.1) ? number : 1), principal);
+        return new GeneratedRequest(
+            command,
+            new SessionPlace(SessionId(), number, _random.Chance(0.1) ? number : 1),
+            principal
+        );
     }
 
     /// <summary>Notes the result of a request.</summary>
@@ -237,7 +242,10 @@ internal sealed class CommandGenerator
             ? []
             : [new(Pick(Right.Read, Right.Take, Right.Admin), Pick("", "", Prefix))];
         var digest = Enumerable.Repeat((byte)_random.Below(256), Pick(0, AccessUser.DigestBytes)).ToArray();
-        return new SetAccessCommand($"{Prefix}user.{_random.Below(3)}", digest, rules, OnlyFirst: _random.Chance(0.1)) { QuotaPercent = Pick(0, 1) };
+        return new SetAccessCommand($"{Prefix}user.{_random.Below(3)}", digest, rules, OnlyFirst: _random.Chance(0.1))
+        {
+            QuotaPercent = Pick(0, 1),
+        };
     }
 
     // The releases below are those of an operator whose records are correct. Every statement about a permanent

@@ -41,7 +41,9 @@ internal static class StateReads
         ),
         new("QuotaTable.UsageOf", (state, _) => ForEachQuota(state, state.Quotas.UsageOf, state.Quotas.UsageOf)),
         new("QuotaTable.LimitOf", (state, _) => ForEachQuota(state, state.Quotas.LimitOf, state.Quotas.LimitOf)),
-        new("QuotaTable.FractionUsed", (state, _) => Join(Enum.GetValues<Resource>().Select(state.Quotas.FractionUsed))),
+        new("QuotaTable.FractionUsed", (state, _) =>
+            Join(Enum.GetValues<Resource>().Select(state.Quotas.FractionUsed))
+        ),
         new("Counts", (state, _) =>
             $"{state.Sequences.Count} {state.Registers.Count} {state.KeyCount} {state.Topics.Count} {state.Topics.Bytes} {state.Sessions.Count} {state.Sessions.AnswerCount}"
         ),
@@ -49,8 +51,17 @@ internal static class StateReads
 
     public static StateRead Pick(SeededRandom random) => All[random.Below(All.Count)];
 
-    private static string ForEachQuota(OrdoState state, Func<Resource, Usage> ofCluster, Func<Resource, AccessUser, Usage> ofUser) =>
-        Join(Enum.GetValues<Resource>().SelectMany(resource => state.Access.Users.Select(user => ofUser(resource, user)).Append(ofCluster(resource))));
+    private static string ForEachQuota(
+        OrdoState state,
+        Func<Resource, Usage> ofCluster,
+        Func<Resource, AccessUser, Usage> ofUser
+    ) =>
+        Join(
+            Enum.GetValues<Resource>()
+                .SelectMany(resource =>
+                    state.Access.Users.Select(user => ofUser(resource, user)).Append(ofCluster(resource))
+                )
+        );
 
     private static string DescribeRegister(OrdoState state, SeededRandom random) =>
         state.Registers.Describe(Sequence(state, random)) is { } register

@@ -242,7 +242,7 @@ public sealed partial class TopicTable : IStateFeature
     {
         if (request.Offset > topic.Messages.Next)
         {
-            return CommandStatus.NoMessage; // The consumer would skip messages that are not published yet.
+            return CommandResult.Of(CommandStatus.NoMessage); // The consumer would skip messages that are not published yet.
         }
 
         var name = Encoding.ASCII.GetString(request.Reader);

@@ -139,10 +139,10 @@ internal static class RestoreCommand
             var (from, state, roster) = target.Write(() =>
             {
                 var (cluster, backup) = read();
-                RestoredCluster.ChangeUsers(backup, users.ToCommands(backup.Access.Users));
+                var now = DateTimeOffset.UtcNow;
+                RestoredCluster.ChangeUsers(backup, users.ToCommands(backup.Access.Users), now);
                 var others = target.Cluster.Members.Select(member => member.Id).Where(id => id != target.Member);
                 var first = new MemberId(target.Member);
-                var now = DateTimeOffset.UtcNow;
                 return (
                     cluster,
                     backup,

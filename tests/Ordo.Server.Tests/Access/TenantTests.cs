@@ -62,11 +62,19 @@ public sealed class TenantTests
         var api = cluster.Api(1);
         await GrantAsync(api, "shop", "take", await GrantAsync(api, "root", "admin"));
         await using var client = new OrdoClient(
-            new OrdoClientOptions { Endpoints = [api.Address.Authority], Token = "token-of-shop", Timeout = Until.Limit }
+            new OrdoClientOptions
+            {
+                Endpoints = [api.Address.Authority],
+                Token = "token-of-shop",
+                Timeout = Until.Limit,
+            }
         );
         var topic = client.Topic("total");
 
-        await using var replica = await topic.JoinAsync<Total>(new ReplicaOptions { CheckpointEvery = 1 }, cancellation);
+        await using var replica = await topic.JoinAsync<Total>(
+            new ReplicaOptions { CheckpointEvery = 1 },
+            cancellation
+        );
 
         await Until.TrueAsync("a checkpoint is saved", async () =>
         {

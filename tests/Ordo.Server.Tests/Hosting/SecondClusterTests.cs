@@ -43,7 +43,7 @@ public sealed class SecondClusterTests : IAsyncDisposable
             var address = $"127.0.0.1:{_members[id - 1].PeerPort}";
             await Until.TrueAsync($"member {id} is added", async () =>
             {
-                await HostOf(1).AddAsync(address, isLearner: false, Until.Limit);
+                await HostOf(1).AddAsync(Principal.System, address, isLearner: false, Until.Limit);
                 return HostOf(id).FormationState == FormationState.Formed;
             });
             Assert.Equal(id, await NextAsync(id));
@@ -57,8 +57,8 @@ public sealed class SecondClusterTests : IAsyncDisposable
         await UntilStateAsync(1, FormationState.Emptied);
 
         await Until.TrueAsync("member 1 is replaced", async () =>
-            await HostOf(2).ChangeAsync(new MemberChange.Replace(1), Until.Limit) is null
-            || await HostOf(3).ChangeAsync(new MemberChange.Replace(1), Until.Limit) is null
+            await HostOf(2).ChangeAsync(Principal.System, new MemberChange.Replace(1), Until.Limit) is null
+            || await HostOf(3).ChangeAsync(Principal.System, new MemberChange.Replace(1), Until.Limit) is null
         );
         Assert.Equal(4, await NextAsync(1));
     }
@@ -218,7 +218,7 @@ public sealed class SecondClusterTests : IAsyncDisposable
         CommandOutcome outcome = default;
         await Until.TrueAsync($"member {id} issues a number", async () =>
         {
-            outcome = await HostOf(id).SubmitAsync(command, session: null, TimeSpan.FromSeconds(5));
+            outcome = await HostOf(id).SubmitAsync(Principal.System, command, session: null, TimeSpan.FromSeconds(5));
             return outcome.Failure is null;
         });
         return outcome.Result.First;
@@ -226,7 +226,8 @@ public sealed class SecondClusterTests : IAsyncDisposable
 
     private async Task AssertStoppedAsync(int id)
     {
-        var write = await HostOf(id).SubmitAsync(new NextCommand("orders"), session: null, Until.Limit);
+        var write = await HostOf(id)
+            .SubmitAsync(Principal.System, new NextCommand("orders"), session: null, Until.Limit);
         Assert.Contains("bootstrapped beside the existing", write.Failure?.Reason, StringComparison.Ordinal);
         Assert.NotNull((await HostOf(id).ReadAsync(_ => true, local: true, Until.Limit)).Failure);
     }

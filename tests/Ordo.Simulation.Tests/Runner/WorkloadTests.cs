@@ -69,6 +69,24 @@ public sealed class WorkloadTests
         }
     }
 
+    /// <summary>Returns what the members of a cluster would propose first, or null once that has been applied.</summary>
+    private static GeneratedRequest? NextSetupRequest(OrdoState state)
+    {
+        const long topicBytes = 300;
+        Command? command = state switch
+        {
+            { Level.Now: < FeatureLevel.Known } => new RaiseLevelCommand(FeatureLevel.Known),
+            { Quotas.Current.TopicBytes: > topicBytes } => new SetQuotasCommand(
+                Quotas.Default with
+                {
+                    TopicBytes = topicBytes,
+                }
+            ),
+            _ => null,
+        };
+        return command is null ? null : new GeneratedRequest(command, Session: null, Principal.System);
+    }
+
     private static void RunWithoutCluster(ulong seed)
     {
         var random = new SeededRandom(seed);
@@ -82,15 +100,11 @@ public sealed class WorkloadTests
             Backup? backup = null;
             for (var number = 1; number <= CommandsPerCluster; number++)
             {
-                var (command, session) =
-                    state.Level.Now < FeatureLevel.Known
-                        ? new GeneratedRequest(new RaiseLevelCommand(FeatureLevel.Known), Session: null)
-                        : generator.Next(snapshots.Readable);
+                var (command, session, principal) = NextSetupRequest(state) ?? generator.Next(snapshots.Readable);
                 var origin = new Origin(new MemberId(1), Boot: 1, (ulong)number);
                 var timeMs = state.TimeMs + (random.Chance(0.002) ? SessionTable.IdleMs + 1 : random.Below(100));
-                var taken = new Taken(ClockMs: timeMs + 1, TopicRoom: 300);
                 var bytes = new ByteWriter();
-                CommandCodec.Encode(bytes, origin, timeMs, session, command, taken);
+                CommandCodec.Encode(bytes, origin, timeMs, session, command, clockMs: timeMs + 1, principal);
 
                 var result = state.Apply(bytes.Written).Result;
                 var execution = new Execution(

@@ -1,6 +1,5 @@
 using Ordo.Machine;
 using Ordo.Node.Wire;
-using Ordo.State;
 
 namespace Ordo.Node.Hosting.Tests;
 
@@ -36,43 +35,24 @@ public sealed class HelloCodecTests
     {
         var damaged = Today with { IsDamaged = true };
         Assert.Equal((damaged, null), Sent(damaged));
-        Assert.Equal((Today, null), Sent(damaged, FeatureLevel.Members));
     }
 
-    [Fact]
-    public void A_greeting_to_a_member_of_the_first_level_is_of_the_version_before_and_tells_no_level()
+    [Theory]
+    [InlineData(HelloCodec.Version - 1)]
+    [InlineData(HelloCodec.Version + 1)]
+    public void A_handshake_of_another_version_is_rejected_with_both_versions(byte version)
     {
-        Assert.Equal((Today with { Level = FeatureLevel.First }, null), Sent(Today, FeatureLevel.First));
-        Assert.Equal(
-            FeatureLevel.First,
-            HelloCodec.LevelOf(PayloadOf(writer => HelloCodec.Write(writer, Today, FeatureLevel.First)))
-        );
-        Assert.Equal(FeatureLevel.Known, HelloCodec.LevelOf(PayloadOf(writer => HelloCodec.Write(writer, Today))));
-        Assert.Equal(
-            FeatureLevel.Known,
-            HelloCodec.LevelOf(PayloadOf(writer => HelloCodec.WriteRefusal(writer, "No.")))
-        );
+        var payload = PayloadOf(writer => HelloCodec.Write(writer, Today));
+        payload["ORDO".Length] = version;
+
+        var (hello, error) = HelloCodec.Read(payload);
+
+        Assert.Null(hello);
+        Assert.Matches($"version {version} .* version {HelloCodec.Version}", error);
     }
 
-    [Fact]
-    public void The_refusal_of_a_member_of_the_first_level_is_read()
-    {
-        var refusal = PayloadOf(writer => WriteRefusalOfFirstLevel(writer, "The peer speaks version 4."));
-        Assert.Equal(FeatureLevel.First, HelloCodec.LevelOf(refusal));
-        Assert.Equal((null, "The peer speaks version 4."), HelloCodec.Read(refusal));
-    }
-
-    /// <summary>A refusal as members wrote it that know version 3 alone.</summary>
-    internal static void WriteRefusalOfFirstLevel(ByteWriter writer, string reason)
-    {
-        var start = FrameCodec.Begin(writer);
-        writer.Raw("ORDO\u0003\u0002"u8);
-        writer.Text(reason);
-        FrameCodec.End(writer, start);
-    }
-
-    private static (Hello? Hello, string? Refusal) Sent(Hello hello, int toLevel = FeatureLevel.Known) =>
-        HelloCodec.Read(PayloadOf(writer => HelloCodec.Write(writer, hello, toLevel)));
+    private static (Hello? Hello, string? Refusal) Sent(Hello hello) =>
+        HelloCodec.Read(PayloadOf(writer => HelloCodec.Write(writer, hello)));
 
     private static byte[] PayloadOf(Action<ByteWriter> write)
     {

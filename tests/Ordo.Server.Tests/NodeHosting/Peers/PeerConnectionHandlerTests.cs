@@ -7,7 +7,6 @@ using Microsoft.Extensions.Time.Testing;
 using Ordo.Machine;
 using Ordo.Node.Wire;
 using Ordo.Ordering;
-using Ordo.State;
 
 namespace Ordo.Node.Hosting.Tests;
 
@@ -98,24 +97,6 @@ public sealed class PeerConnectionHandlerTests : IDisposable
         await ServeAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray());
         Assert.Equal(2, _lines.From(LogLevel.Warning).Count);
         Assert.Empty(_host.Down);
-    }
-
-    [Fact]
-    public async Task A_member_of_the_first_level_is_answered_as_it_reads_it()
-    {
-        var connection = new Connection(_handler);
-        await connection.SendAsync(writer =>
-            HelloCodec.Write(writer, new Hello(Peer, Self, Guid.NewGuid(), Roster: null), FeatureLevel.First)
-        );
-        Assert.Equal(
-            FeatureLevel.First,
-            (await _host.Greetings.Reader.ReadAsync(TestContext.Current.CancellationToken)).Level
-        );
-        var answer = await PeerLink.ReadFirstAsync(connection.Hers.Input, TestContext.Current.CancellationToken);
-        Assert.Equal(FeatureLevel.First, HelloCodec.LevelOf(answer.Payload));
-        Assert.Equal(Self, HelloCodec.Read(answer.Payload).Hello!.From);
-        connection.Hers.Output.Complete();
-        await connection.Served.WaitAsync(Reports.Limit, TestContext.Current.CancellationToken);
     }
 
     public void Dispose() => _lines.Dispose();
