@@ -45,7 +45,7 @@ public sealed class StatusPageBrowserTests(Chromium chromium) : IClassFixture<Ch
                 async api => {
                   const options = { mode: 'no-cors', referrerPolicy: 'no-referrer' };
                   await fetch(`${api}/sequences/burned/next`, { ...options, method: 'POST' }).catch(() => {});
-                  await fetch(`${api}/topics/news/messages?as=mailer&from=2`, options).catch(() => {});
+                  await fetch(`${api}/topics/news/messages?as=mailer&from=1`, options).catch(() => {});
                 }
                 """,
                 $"http://{host}:{port}/v1"

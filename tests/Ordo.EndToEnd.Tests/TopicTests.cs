@@ -45,7 +45,7 @@ public sealed class TopicTests
         Assert.Equal(["2", "3"], (await cluster.TypeAsync("two\nthree", "topic", "publish", "news")).Succeeded());
         Assert.Equal(["1\ta b\\u001b", "2\ttwo", "3\tthree"], await cluster.PrintedAsync("topic", "read", "news"));
         Assert.Matches(
-            """^{"offset":3,"time":"[^"]+","type":"","data":"three","next":"[0-9]+-3"}$""",
+            """^{"offset":3,"time":"[^"]+","type":"","data":"three","cursor":"[0-9]+-3"}$""",
             Assert.Single(await cluster.PrintedAsync("topic", "read", "news", "--from", "3", "--json"))
         );
 
@@ -82,7 +82,7 @@ public sealed class TopicTests
             );
             await cluster.PrintedAsync("topic", "publish", "news", "old");
             await reader.LineAsync(line => line.Contains("old", StringComparison.Ordinal));
-            cursor = (string)JsonNode.Parse(reader.Output[0])!["next"]!;
+            cursor = (string)JsonNode.Parse(reader.Output[0])!["cursor"]!;
         }
 
         Assert.Empty(await cluster.PrintedAsync("topic", "read", "news", "--from", cursor));

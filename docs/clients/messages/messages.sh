@@ -11,8 +11,8 @@ echo "published: $(publish 'EUR 1.08')"
 echo "by key: $(publish 'EUR 1.09' -H 'Idempotency-Key: rate-2') and again $(publish 'EUR 1.09' -H 'Idempotency-Key: rate-2')"
 page=$(curl -sS "$topic?from=1")
 grep -o '"offset":[0-9]*\|"data":"[^"]*"' <<< "$page"
-next=$(sed 's/.*"next":"\([^"]*\)".*/\1/' <<< "$page") # a cursor, which also identifies the topic
+cursor=$(sed 's/.*"cursor":"\([^"]*\)".*/\1/' <<< "$page") # identifies the topic and the position
 
 (sleep 0.2 && publish 'EUR 1.10' > /dev/null) & # by somebody else, in a moment
-curl -sS "$topic?from=$next&wait=30s" | grep -o '"data":"[^"]*"' # answers as soon as there is one
+curl -sS "$topic?from=$cursor&wait=30s" | grep -o '"data":"[^"]*"' # answers as soon as there is one
 wait

@@ -221,7 +221,7 @@ internal static class Schemas
                 ListOf(
                     WithOptional(
                         WithOptional(
-                            Object(("offset", Positive), ("time", Instant), ("type", Text), ("next", Cursor)),
+                            Object(("offset", Positive), ("time", Instant), ("type", Text), ("cursor", Cursor)),
                             "data",
                             Text
                         ),
@@ -230,8 +230,8 @@ internal static class Schemas
                     )
                 )
             ),
-            ("next", Cursor),
-            ("nextOffset", Positive)
+            ("next", Positive),
+            ("cursor", Cursor)
         );
 
     public static OpenApiSchema Session => Object(("session", Positive));

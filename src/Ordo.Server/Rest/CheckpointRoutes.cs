@@ -14,7 +14,7 @@ namespace Ordo.Server.Rest;
 internal sealed class CheckpointRoutes(MemberFace face)
 {
     private const string OffsetHeader = "Ordo-Offset";
-    private const string NextHeader = "Ordo-Next";
+    private const string CursorHeader = "Ordo-Cursor";
     private const string ContentType = "application/octet-stream";
 
     public void Map(IEndpointRouteBuilder routes)
@@ -27,7 +27,7 @@ internal sealed class CheckpointRoutes(MemberFace face)
                 "topics",
                 "loadCheckpoint",
                 $"The newest checkpoint, as it was saved. The header {OffsetHeader} has the last offset that it "
-                    + $"covers, and {NextHeader} has the cursor at which to continue reading.",
+                    + $"covers, and {CursorHeader} has the cursor at which to continue reading.",
                 name,
                 Describe.InReadLevel(),
                 Describe.Answers(200, "The bytes.", ContentType, Schemas.Bytes),
@@ -90,7 +90,7 @@ internal sealed class CheckpointRoutes(MemberFace face)
         context.Response.ContentType = ContentType;
         context.Response.ContentLength = checkpoint.Parts.Sum(part => (long)part.Length);
         context.Response.Headers[OffsetHeader] = $"{checkpoint.Offset}";
-        context.Response.Headers[NextHeader] = TopicCursor.Format(
+        context.Response.Headers[CursorHeader] = TopicCursor.Format(
             new TopicPlace(checkpoint.Topic, checkpoint.Offset + 1)
         );
         foreach (var part in checkpoint.Parts)

@@ -282,6 +282,9 @@ internal static class CommandProblem
             CursorError.OtherTopic => $"The topic '{topic}' was recreated or restored after this cursor was issued.",
             CursorError.BeyondEnd =>
                 $"The offset is beyond the end of the topic '{topic}', which may have been recreated or restored.",
+            CursorError.UnknownConsumer =>
+                $"The topic '{topic}' does not know this consumer and may have been recreated. To start a new consumer "
+                    + $"at an offset, first PUT it to /v1/topics/{topic}/readers/NAME.",
             _ => $"The topic '{topic}' no longer has these messages.",
         };
         var action = page.Checkpoint > 0 ? $"Load the checkpoint of offset {page.Checkpoint}, and go on" : "Go on";

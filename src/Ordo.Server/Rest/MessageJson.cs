@@ -29,15 +29,15 @@ internal static class MessageJson
             writer.WriteBase64String("base64", message.Data.Span);
         }
 
-        writer.WriteString("next", TopicCursor.Format(new TopicPlace(topic, message.Offset + 1)));
+        writer.WriteString("cursor", TopicCursor.Format(new TopicPlace(topic, message.Offset + 1)));
         writer.WriteEndObject();
     }
 
-    /// <summary>Writes the cursor at which a read continues, and its offset for display.</summary>
+    /// <summary>Writes the next offset, and the cursor with which a read continues there.</summary>
     public static void WriteNext(Utf8JsonWriter writer, in TopicPlace next)
     {
-        writer.WriteString("next", TopicCursor.Format(next));
-        writer.WriteNumber("nextOffset", next.Next);
+        writer.WriteNumber("next", next.Next);
+        writer.WriteString("cursor", TopicCursor.Format(next));
     }
 
     private static bool IsTextual(string type)

@@ -30,7 +30,7 @@ internal sealed record MessageQuery(string Topic, TopicPlace From, string? Reade
         var reader = given[ConsumerParameter].Count == 0 ? null : given[ConsumerParameter].ToString();
         var wrong =
             !TryFrom(given["from"], ref place)
-                ? $"from is {Quoted.Text(given["from"])}; allowed: the cursor 'next' of an earlier response, or an offset from 1 to {long.MaxValue}."
+                ? $"from is {Quoted.Text(given["from"])}; allowed: the 'cursor' of an earlier response, or an offset from 1 to {long.MaxValue}."
             : !TryEventId(last, ref place)
                 ? $"{LastEventHeader} is {Quoted.Text(last)}; allowed: the id of an event of this topic."
             : !NamedList<TopicView>.TryLimit(given["limit"], out limit)

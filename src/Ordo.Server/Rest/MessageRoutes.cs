@@ -59,7 +59,7 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
                 Describe.InQuery(
                     "from",
                     Schemas.CursorOrOffset,
-                    "To continue a read, the cursor 'next' of an earlier response. To begin one, an offset. The "
+                    "To continue a read, the 'cursor' of an earlier response. To begin one, an offset. The "
                         + "default is the consumer's stored offset, or else the first retained message."
                 ),
                 Describe.InQuery(
@@ -214,7 +214,9 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
     {
         var found = await face.ReadAsync(context, state => Find(state, query));
         var mayBeAhead =
-            found?.Page is { Kind: TopicPageKind.Unknown } or { Error: CursorError.OtherTopic or CursorError.BeyondEnd }
+            found?.Page
+                is { Kind: TopicPageKind.Unknown }
+                    or { Error: CursorError.OtherTopic or CursorError.BeyondEnd or CursorError.UnknownConsumer }
             && !query.From.IsStartOfAnyTopic;
         if (!mayBeAhead || context.Request.Query["read"] != "local")
         {
@@ -229,24 +231,37 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
     private static Found Find(OrdoState state, MessageQuery query)
     {
         var place = state.Topics.Bind(query.Topic, query.From);
-        if (place.Next == 0 && state.Topics.Find(query.Topic) is { } topic)
+        var topic = place.Next == 0 || query.Reader is not null ? state.Topics.Find(query.Topic) : null;
+        long stored = 0;
+        var isNewConsumer = query.Reader is { } reader && topic?.Readers.TryGetValue(reader, out stored) == false;
+        if (place.Next == 0 && topic is not null)
         {
-            place = new TopicPlace(
-                topic.Id,
-                query.Reader is { } reader && topic.Readers.TryGetValue(reader, out var kept) ? kept : topic.First
-            );
+            place = new TopicPlace(topic.Id, stored > 0 ? stored : topic.First);
         }
 
-        return new Found(place, state.Topics.Read(query.Topic, place, query.Limit));
+        var page = state.Topics.Read(query.Topic, place, query.Limit);
+
+        // A plain offset does not identify its topic, but the consumer does: it is removed together with the topic.
+        var wouldSkip = isNewConsumer && query.From.Topic == 0 && query.From.Next > topic!.First;
+        if (wouldSkip && page is null or { Kind: TopicPageKind.Messages })
+        {
+            page = new TopicPage(TopicPageKind.HistoryGone, topic!.Id, [])
+            {
+                Next = new TopicPlace(topic.Id, topic.First),
+                Error = CursorError.UnknownConsumer,
+            };
+        }
+
+        return new Found(place, page, isNewConsumer);
     }
 
-    /// <summary>Keeps the place that a reader tells; false when that failed, and then the problem is written.</summary>
+    /// <summary>Creates the consumer or stores its offset. Returns false after it has written a problem.</summary>
     /// <remarks>
     /// Not that in a topic which is another one now: the reader would never notice what it misses there.
     /// </remarks>
     private async Task<bool> KeepPlaceAsync(HttpContext context, MessageQuery query, Found found) =>
         query.Reader is null
-        || query.From.Next == 0
+        || (query.From.Next == 0 && !found.IsNewConsumer)
         || found.Page is { Kind: not TopicPageKind.Messages }
         || await face.SubmitAsync(
             context,
@@ -341,5 +356,5 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
     }
 
     /// <summary>Where a read begins, and what is there; no page when that offset is not there yet.</summary>
-    private sealed record Found(TopicPlace Place, TopicPage? Page);
+    private sealed record Found(TopicPlace Place, TopicPage? Page, bool IsNewConsumer);
 }

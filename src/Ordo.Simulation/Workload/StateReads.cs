@@ -29,6 +29,7 @@ internal static class StateReads
         new("RegisterTable.Read", ReadRegister),
         new("TopicTable.List", (state, _) => Join(state.Topics.List("", MaxNames).Select(Format))),
         new("TopicTable.Find", (state, random) => Format(state.Topics.Find(Topic(random)))),
+        new("TopicTable.Bind", (state, random) => $"{state.Topics.Bind(Topic(random), new TopicPlace(0, 1))}"),
         new("TopicTable.Read", ReadTopic),
         new("TopicTable.FindCheckpoint", FindCheckpoint),
         new("SessionTable.WouldRefuse", (state, random) => $"{state.Sessions.WouldRefuse(Session(state, random))}"),

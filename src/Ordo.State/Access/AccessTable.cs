@@ -80,10 +80,6 @@ public sealed class AccessTable : IStateFeature
             _sessions.EndAllOf(existing!.Id);
             _revocations.Add(existing.Name, command.Head.ClockMs.GetValueOrDefault());
         }
-        else if (Users.Count == 0)
-        {
-            _sessions.EndAllOf(owner: 0); // Anonymous clients lose their access with the first user.
-        }
 
         Put(users);
         return CommandResult.Of(CommandStatus.Ok) with { Existed = existing is not null };

@@ -220,7 +220,7 @@ public sealed class SessionTable : IStateFeature
         _quotas.Charge(Resource.Responses, session.Row.Owner, Footprint.Response(answer.Bytes.Length));
     }
 
-    /// <summary>Ends the sessions of one user, or those without a user if the owner is 0.</summary>
+    /// <summary>Ends the sessions of one user.</summary>
     internal void EndAllOf(ulong owner) => _byUse.Where(session => session.Row.Owner == owner).ToList().ForEach(End);
 
     /// <summary>Ends all sessions.</summary>

@@ -21,7 +21,7 @@ internal static class TopicReadVerb
         var from = new Option<string>("--from")
         {
             Description =
-                "The offset to begin with, or the cursor 'next' that --json printed with a message. Unlike an offset, "
+                "The offset to begin with, or the 'cursor' that --json printed with a message. Unlike an offset, "
                 + "a cursor is rejected if the topic was recreated or restored. Default: the first retained message.",
             HelpName = "OFFSET|CURSOR",
             CustomParser = VerbOptions.Checked(CheckFrom),
@@ -72,7 +72,13 @@ internal static class TopicReadVerb
     /// </summary>
     private static void Read(ApiClient client, Plan plan, string? from)
     {
-        var last = GetTopic(client, plan.Topic, waits: plan.Follows && from is null or "1").Number("last");
+        var topic = GetTopic(client, plan.Topic, waits: plan.Follows && from is null or "1");
+        var last = topic.Number("last");
+        if (long.TryParse(from, CultureInfo.InvariantCulture, out var offset))
+        {
+            from = $"{topic.Number("id")}-{offset - 1}"; // A cursor names the topic and the last offset that was read.
+        }
+
         using var output = StandardOutput.OpenBuffered();
         var request = plan.Request(from);
         var (hasRead, isOver) = (false, false);
@@ -86,9 +92,9 @@ internal static class TopicReadVerb
             var messages = page.List("messages").ToList();
             messages.ForEach(message => output.WriteLine(plan.Json ? message.GetRawText() : Line(message)));
             output.Flush();
-            request = plan.Request(page.Text("next"));
+            request = plan.Request(page.Text("cursor"));
             hasRead = true;
-            isOver = !plan.Follows && (messages.Count == 0 || page.Number("nextOffset") > last);
+            isOver = !plan.Follows && (messages.Count == 0 || page.Number("next") > last);
         }
 
         if (plan.Reader is not null)

@@ -101,7 +101,7 @@ public sealed class CheckpointTests
             CommandStatus.MessagesFull,
             _topics.Refused(new PublishCommand("u", [new MessageContent(default)]))
         );
-        Assert.Equal(CommandStatus.MessagesFull, _topics.Refused(Part(7, 0, "a part that is long")));
+        Assert.Equal(CommandStatus.MessagesFull, _topics.Refused(Part(7, 0, "a part that is far too long")));
 
         _topics.Limit(new TopicLimits(MaxMessages: 2));
         Assert.Equal(

@@ -11,13 +11,12 @@ public sealed class PrincipalTests
     public PrincipalTests() => _driver.Apply(new RaiseLevelCommand(FeatureLevel.Known));
 
     [Fact]
-    public void Anonymous_commands_and_sessions_end_with_the_first_user()
+    public void Anonymous_commands_are_rejected_once_there_is_a_user()
     {
         Assert.Equal(CommandStatus.Ok, StatusOf(Principal.Anonymous, new OpenSessionCommand()));
         _driver.Grant("root", Right.Admin);
 
         Assert.Equal(CommandStatus.Unauthenticated, StatusOf(Principal.Anonymous, Next));
-        Assert.Equal(0, _driver.State.Sessions.Count);
         Assert.Equal(CommandStatus.Ok, StatusOf(Principal.System, Next));
     }
 

@@ -21,7 +21,8 @@ public sealed class RevocationTests
         await api.SendAsync("POST", Messages, "before", "text/plain", admin);
 
         // The poll stores the consumer's offset before it waits, which shows that it has been admitted.
-        var poll = api.SendAsync("GET", $"{Messages}?as=mailer&from=2&wait=5m", headers: reader);
+        var cursor = (await api.SendAsync("GET", Messages, headers: reader)).Json["cursor"];
+        var poll = api.SendAsync("GET", $"{Messages}?as=mailer&from={cursor}&wait=5m", headers: reader);
         await Until.TrueAsync("the poll is admitted", async () =>
             (await api.SendAsync("GET", "/v1/topics/news", headers: admin)).Text.Contains(
                 "mailer",

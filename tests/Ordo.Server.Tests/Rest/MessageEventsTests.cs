@@ -30,7 +30,7 @@ public sealed class MessageEventsTests
         Assert.Equal($"id: {id}-1", first[0]);
         Assert.Contains("""{"offset":1,"time":""", first[1], StringComparison.Ordinal);
         Assert.EndsWith(
-            $$""","type":"text/plain","data":"one\ntwo","next":"{{id}}-1"}""",
+            $$""","type":"text/plain","data":"one\ntwo","cursor":"{{id}}-1"}""",
             first[1],
             StringComparison.Ordinal
         );
@@ -58,7 +58,7 @@ public sealed class MessageEventsTests
         var gone = await stream.NextAsync();
         var id = (await api.GetAsync("/v1/topics/short")).Json["id"];
         Assert.Equal(
-            ["event: history-gone", $"id: {id}-2", $$"""data: {"checkpoint":0,"next":"{{id}}-2","nextOffset":3}"""],
+            ["event: history-gone", $"id: {id}-2", $$"""data: {"checkpoint":0,"next":3,"cursor":"{{id}}-2"}"""],
             gone
         );
         Assert.Empty(await stream.NextAsync());

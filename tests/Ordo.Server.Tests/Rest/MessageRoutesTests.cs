@@ -24,7 +24,7 @@ public sealed class MessageRoutesTests(OneMember member) : IClassFixture<OneMemb
             ["text/plain", "application/json", ""],
             page["messages"]!.AsArray().Select(message => (string)message!["type"]!)
         );
-        Assert.Equal((3, 4), ((int)page["messages"]![2]!["offset"]!, (int)page["nextOffset"]!));
+        Assert.Equal((3, 4), ((int)page["messages"]![2]!["offset"]!, (int)page["next"]!));
         var time = DateTime.Parse(
             (string)page["messages"]![0]!["time"]!,
             CultureInfo.InvariantCulture,
@@ -148,7 +148,7 @@ public sealed class MessageRoutesTests(OneMember member) : IClassFixture<OneMemb
         Assert.Equal(["2", "3"], Texts((await _api.GetAsync("/v1/topics/paged/messages?from=2&limit=2")).Json));
         var id = (await _api.GetAsync("/v1/topics/paged")).Json["id"];
         Assert.Equal(
-            $$"""{"messages":[],"next":"{{id}}-5","nextOffset":6}""",
+            $$"""{"messages":[],"next":6,"cursor":"{{id}}-5"}""",
             (await _api.GetAsync("/v1/topics/paged/messages?from=6&wait=1ms")).Text
         );
         Assert.Equal("local", (await _api.GetAsync("/v1/topics/paged/messages?read=local")).Header("Ordo-Read"));
@@ -200,7 +200,7 @@ public sealed class MessageRoutesTests(OneMember member) : IClassFixture<OneMemb
         var answer = await _api.GetAsync("/v1/topics/short/messages?from=2&as=late");
         Assert.Equal(
             (HttpStatusCode.Gone, "history-gone", 0, 4),
-            (answer.Status, answer.Code, (int)answer.Json["checkpoint"]!, (int)answer.Json["nextOffset"]!)
+            (answer.Status, answer.Code, (int)answer.Json["checkpoint"]!, (int)answer.Json["next"]!)
         );
         Assert.Equal(
             "The topic 'short' no longer has these messages. Go on from offset 4.",
@@ -237,7 +237,7 @@ public sealed class MessageRoutesTests(OneMember member) : IClassFixture<OneMemb
     [Theory]
     [InlineData(
         "from=0",
-        "from is '0'; allowed: the cursor 'next' of an earlier response, or an offset from 1 to 9223372036854775807."
+        "from is '0'; allowed: the 'cursor' of an earlier response, or an offset from 1 to 9223372036854775807."
     )]
     [InlineData("limit=0", "limit is '0'; allowed: a whole number from 1 to 9223372036854775807.")]
     [InlineData("wait=30", "wait is '30'; allowed: a time such as 500ms, 30s or 2m, up to 5m.")]

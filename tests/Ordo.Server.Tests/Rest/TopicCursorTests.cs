@@ -17,14 +17,27 @@ public sealed class TopicCursorTests(OneMember member) : IClassFixture<OneMember
     {
         var topic = await PublishAsync($"recreated-{name}", "old");
         var page = (await _api.GetAsync($"{topic}/messages?limit=9{query}")).Json;
-        Assert.Equal((string?)page["next"], (string?)page["messages"]![0]!["next"]);
+        Assert.Equal((string?)page["cursor"], (string?)page["messages"]![0]!["cursor"]);
         await RecreateAsync(topic);
 
-        var rejected = await _api.GetAsync($"{topic}/messages?from={page["next"]}{query}");
+        var rejected = await _api.GetAsync($"{topic}/messages?from={page["cursor"]}{query}");
         Assert.Equal((HttpStatusCode.Gone, "history-gone"), (rejected.Status, rejected.Code));
         Assert.Equal("{}", (await _api.GetAsync(topic)).Json["readers"]!.ToJsonString());
-        var resumed = await _api.GetAsync($"{topic}/messages?from={rejected.Json["next"]}{query}");
+        var resumed = await _api.GetAsync($"{topic}/messages?from={rejected.Json["cursor"]}{query}");
         Assert.Equal("new 1", (string?)resumed.Json["messages"]![0]!["data"]);
+    }
+
+    [Fact]
+    public async Task A_consumer_that_continues_with_a_plain_offset_in_a_recreated_topic_is_rejected()
+    {
+        var topic = await PublishAsync("recreated-offset", "old");
+        var next = (await _api.GetAsync($"{topic}/messages?as=mailer")).Json["next"];
+        Assert.Equal(HttpStatusCode.OK, (await _api.GetAsync($"{topic}/messages?as=mailer&from={next}")).Status);
+        await RecreateAsync(topic);
+
+        var rejected = await _api.GetAsync($"{topic}/messages?as=mailer&from={next}");
+
+        Assert.Equal((HttpStatusCode.Gone, 1), (rejected.Status, (int)rejected.Json["next"]!));
     }
 
     [Theory]
@@ -36,7 +49,7 @@ public sealed class TopicCursorTests(OneMember member) : IClassFixture<OneMember
     {
         var topic = await PublishAsync("short", "one");
         var rejected = await _api.GetAsync($"{topic}/messages?from=99{query}");
-        Assert.Equal((HttpStatusCode.Gone, 1), (rejected.Status, (int)rejected.Json["nextOffset"]!));
+        Assert.Equal((HttpStatusCode.Gone, 1), (rejected.Status, (int)rejected.Json["next"]!));
         Assert.Equal("no-message", (await _api.PutAsync($"{topic}/readers/mailer", """{"next":99}""")).Code);
         Assert.Equal("{}", (await _api.GetAsync(topic)).Json["readers"]!.ToJsonString());
     }
@@ -45,11 +58,11 @@ public sealed class TopicCursorTests(OneMember member) : IClassFixture<OneMember
     public async Task Acknowledgments_and_checkpoints_take_a_cursor_of_the_current_topic_only()
     {
         var topic = await PublishAsync("acknowledged", "old");
-        var cursor = (string)(await _api.GetAsync($"{topic}/messages")).Json["next"]!;
+        var cursor = (string)(await _api.GetAsync($"{topic}/messages")).Json["cursor"]!;
         Assert.Equal(HttpStatusCode.NoContent, (await AcknowledgeAsync()).Status);
         Assert.Equal(HttpStatusCode.NoContent, (await CheckpointAsync()).Status);
         var checkpoint = await _api.GetAsync($"{topic}/checkpoint");
-        Assert.Equal(("1", cursor), (checkpoint.Header("Ordo-Offset"), checkpoint.Header("Ordo-Next")));
+        Assert.Equal(("1", cursor), (checkpoint.Header("Ordo-Offset"), checkpoint.Header("Ordo-Cursor")));
 
         await RecreateAsync(topic);
         Assert.Equal("unknown-topic", (await AcknowledgeAsync()).Code);
