@@ -313,7 +313,8 @@ public sealed class Member
             _effects.CommandFailures.Add((submit.Caller, new Failure(FailureKind.NotDone, reason)));
         }
         else if (
-            submit.Session is { } session
+            // A user could learn from this shortcut how far another user's session is, so users do not get it.
+            submit is { Session: { } session, Principal.IsUser: false }
             && State.Sessions.WouldRefuse(session) is not CommandStatus.None and var status
         )
         {
@@ -333,7 +334,10 @@ public sealed class Member
             return;
         }
 
-        if (_order.Submit(new SubmitInput(_quotas, command, Session: null, Instant.Forever)) is { } failure)
+        if (
+            _order.Submit(new SubmitInput(_quotas, command, Session: null, Instant.Forever, Principal.System)) is
+            { } failure
+        )
         {
             _quotas.Failed(failure);
         }
@@ -422,7 +426,13 @@ public sealed class Member
             return;
         }
 
+        var users = State.Access.Users;
         var applied = State.Apply(entry.Command.Span);
+        if (!ReferenceEquals(users, State.Access.Users) && !_isCarried)
+        {
+            Order.PersistCommitIndex(); // After a restart, the member can then apply this change without a quorum.
+        }
+
         _idsGiven += applied.Ids;
         _messagesPublished += applied.Messages;
         _comparison.Applied(AppliedIndex, State);
@@ -585,7 +595,13 @@ public sealed class Member
         }
 
         var refusal = _order.Submit(
-            new SubmitInput(Nobody.Instance, new RaiseLevelCommand(level), Session: null, Instant.Forever)
+            new SubmitInput(
+                Nobody.Instance,
+                new RaiseLevelCommand(level),
+                Session: null,
+                Instant.Forever,
+                Principal.System
+            )
         );
         _raisedTo = refusal is null ? level : _raisedTo; // What comes behind it from this member is ordered behind it.
         return refusal;

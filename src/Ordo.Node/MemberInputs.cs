@@ -13,7 +13,7 @@ public sealed record SubmitInput(
     Command Command,
     SessionPlace? Session,
     Instant Deadline,
-    Principal Principal = default
+    Principal Principal
 ) : MemberInput;
 
 /// <summary>A client's read: linearizable, or of whatever this member has.</summary>
@@ -31,8 +31,7 @@ public sealed record LinkDownInput(MemberId Peer) : MemberInput;
 public sealed record GreetedInput(Hello Hello) : MemberInput;
 
 /// <summary>Somebody wants another membership; the leader's caller hears when it is in force.</summary>
-public sealed record ChangeInput(ICommandCaller Caller, MemberChange Change, Principal Principal = default)
-    : MemberInput;
+public sealed record ChangeInput(ICommandCaller Caller, MemberChange Change, Principal Principal) : MemberInput;
 
 /// <summary>A peer has found that its directory is an older copy.</summary>
 public sealed record OldCopyInput(MemberId Peer) : MemberInput;

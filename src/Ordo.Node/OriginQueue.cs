@@ -12,6 +12,7 @@ internal sealed class OriginQueue(MemberId self, ulong boot, MemberOptions optio
     private readonly List<Pending> _numbered = [];
     private readonly ByteWriter _writer = new(4096);
     private readonly List<int> _ends = [];
+    private readonly Dictionary<Principal, (int Count, long Bytes)> _byUser = [];
 
     private int _head;
     private ulong _nextNumber = 1;
@@ -58,6 +59,21 @@ internal sealed class OriginQueue(MemberId self, ulong boot, MemberOptions optio
                 FailureKind.NotDone,
                 $"Busy: {Count} commands wait at this member. Retry after a moment."
             );
+        }
+
+        // One user gets at most half of the queue, so that the others, and an admin who revokes that user, get through.
+        if (input.Principal.IsUser)
+        {
+            var (count, bytes) = _byUser.GetValueOrDefault(input.Principal);
+            if (count > options.MaxPendingCommands / 2 || bytes > options.MaxPendingBytes / 2)
+            {
+                return new Failure(
+                    FailureKind.NotDone,
+                    $"Busy: {count} commands of this user wait at this member. Retry after a moment."
+                );
+            }
+
+            _byUser[input.Principal] = (count + 1, bytes + input.Command.Bytes);
         }
 
         _waiting.Enqueue(input);
@@ -250,6 +266,7 @@ internal sealed class OriginQueue(MemberId self, ulong boot, MemberOptions optio
 
         foreach (var input in _waiting)
         {
+            Uncount(input);
             effects.CommandFailures.Add((input.Caller, new Failure(FailureKind.NotDone, reason)));
         }
 
@@ -299,6 +316,7 @@ internal sealed class OriginQueue(MemberId self, ulong boot, MemberOptions optio
             }
 
             _waitingBytes -= input.Command.Bytes;
+            Uncount(input);
             effects.CommandFailures.Add(
                 (
                     input.Caller,
@@ -311,10 +329,20 @@ internal sealed class OriginQueue(MemberId self, ulong boot, MemberOptions optio
         }
     }
 
+    /// <summary>Removes a command that leaves the queue from the share of its user.</summary>
+    private void Uncount(SubmitInput input)
+    {
+        if (input.Principal.IsUser && _byUser.Remove(input.Principal, out var pending) && pending.Count > 1)
+        {
+            _byUser[input.Principal] = (pending.Count - 1, pending.Bytes - input.Command.Bytes);
+        }
+    }
+
     private Pending RemoveFirst()
     {
         var first = _numbered[_head++];
         _bytes -= first.Envelope.Length;
+        Uncount(first.Input);
         if (_head == _numbered.Count)
         {
             _numbered.Clear();

@@ -148,6 +148,7 @@ internal sealed class MemberPorts(
         BrowserGuard.Use(web, options);
         var throttle = web.Services.GetRequiredService<AuthenticationThrottle>();
         new AccessGate(host, options.FirstAdmin, options.Deadline, throttle).Use(web);
+        ReservingBodyReader.Use(web, web.Services.GetRequiredService<RequestMemory>());
         UnansweredErrors.Use(web);
         DeclaredParameters.Use(web);
         new NextRoute(face).Map(web);

@@ -6,18 +6,17 @@ using Ordo.State;
 
 namespace Ordo.Server;
 
-/// <summary>Limits the memory used by large REST request bodies that are in progress.</summary>
+/// <summary>Limits the memory used by large request bodies and gRPC messages that are in progress.</summary>
 /// <remarks>
 /// Quotas limit the state, but a body uses memory before its command is proposed. Each user may use the same share of
-/// this limit as of the quotas, so one user's slow uploads cannot block the others. gRPC messages are limited by the
-/// member's queue of pending commands instead.
+/// this limit as of the quotas, so one user's slow uploads cannot block the others.
 /// </remarks>
 internal sealed class RequestMemory(long maxBytes)
 {
     /// <summary>A body up to this size uses less memory than its connection, so it needs no reservation.</summary>
     public const int SmallBodyBytes = 16 * 1024;
 
-    private static readonly Problem Busy = Problem.NotDone(
+    public static readonly Problem Busy = Problem.NotDone(
         "not-done",
         "Busy: too many large requests are in progress at this member. Retry after a moment."
     );

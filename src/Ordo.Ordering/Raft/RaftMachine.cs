@@ -70,6 +70,7 @@ public sealed partial class RaftMachine
     private long _hardFlushing;
     private long _mark;
     private bool _persistUnderWay;
+    private bool _isCommitIndexDue;
     private Instant _persistSince;
     private bool _hasRoom = true;
 
@@ -388,6 +389,9 @@ public sealed partial class RaftMachine
         }
     }
 
+    /// <summary>Makes the next batch to persist carry the commit index, even if nothing else has changed.</summary>
+    public void PersistCommitIndex() => _isCommitIndexDue = true;
+
     private void SetHardState(Term term, MemberId vote)
     {
         if (term == Term && vote == _vote)
@@ -402,11 +406,12 @@ public sealed partial class RaftMachine
 
     private void TakePersist()
     {
-        if (_hardVersion == _hardFlushed && !_log.HasUnwritten)
+        if (_hardVersion == _hardFlushed && !_log.HasUnwritten && !_isCommitIndexDue)
         {
             return;
         }
 
+        _isCommitIndexDue = false;
         var previous = _log.WrittenUpTo;
         var previousTerm = _log.TermAt(previous)
             ?? throw new OrderInvariantException($"No entry {previous} to write behind.");

@@ -118,21 +118,14 @@ internal sealed class AccessGate(MemberHost host, string firstAdmin, TimeSpan de
         }
 
         var name = need.NameIn(context.Request);
-        var denial = caller.Check(need.Right, name);
-        if (denial is null || !caller.HasCredentials)
-        {
-            return denial;
-        }
-
-        if (caller.User is null && !throttle.TryCountFailure(context.Connection.RemoteIpAddress))
+        var hasFailed = caller.HasCredentials && Users.Count > 0 && caller.User is null;
+        if (hasFailed && !throttle.TryCountFailure(context.Connection.RemoteIpAddress))
         {
             await Task.Delay(AuthenticationThrottle.Delay);
             return caller.User is null ? AuthenticationThrottle.TooManyFailures : caller.Check(need.Right, name);
         }
 
-        // The permission may have been granted a moment ago through another member.
-        await CatchUpAsync(host.ElectionTimeout);
-        return caller.Check(need.Right, name);
+        return await caller.CheckOrCatchUpAsync(need.Right, name);
     }
 
     /// <summary>Waits until a member that has just started knows the users. Returns the error if it cannot.</summary>

@@ -87,6 +87,22 @@ internal sealed class Caller
         return user.May(right, name) ? null : Forbidden($"The user '{user.Name}'", right, name);
     }
 
+    /// <summary>
+    /// Works like <see cref="Check"/>, but lets this member catch up before it denies the permission, because the
+    /// permission may have been granted through another member a moment ago.
+    /// </summary>
+    public async ValueTask<Problem?> CheckOrCatchUpAsync(Right right, string name)
+    {
+        var denial = Check(right, name);
+        if (denial is null || !HasCredentials)
+        {
+            return denial;
+        }
+
+        await _gate.CatchUpAsync(_gate.Host.ElectionTimeout);
+        return Check(right, name);
+    }
+
     /// <summary>Checks a permission against the current users, which a quorum confirms first.</summary>
     /// <returns>Null if the permission is met.</returns>
     public async Task<Problem?> AuthorizeAsync(Right right, string name, TimeSpan deadline) =>

@@ -39,7 +39,7 @@ internal sealed class MemberRequests(MemberHost host, TimeSpan deadline)
             ? (SessionPlace?)null
             : new SessionPlace(session.SessionId, session.Number, session.LowestAwaited);
         var (right, name) = Permissions.Of(command);
-        Permit(right, name, context);
+        await PermitAsync(right, name, context);
         Check(command.Check() ?? request?.Check());
         var principal = Caller.Of(context.GetHttpContext()).Principal;
         var outcome = await host.SubmitAsync(principal, command, request, TimeFor(context));
@@ -59,7 +59,7 @@ internal sealed class MemberRequests(MemberHost host, TimeSpan deadline)
         string? wrong = null
     )
     {
-        Permit(Right.Read, name, context);
+        await PermitAsync(Right.Read, name, context);
         Check(wrong);
         Check(Enum.IsDefined(level) ? null : $"level is {(int)level}; allowed: 0 (linearizable) and 1 (local).");
         var caller = Caller.Of(context.GetHttpContext());
@@ -75,9 +75,9 @@ internal sealed class MemberRequests(MemberHost host, TimeSpan deadline)
         return outcome.Value!;
     }
 
-    /// <summary>Ends a call whose caller may not do it.</summary>
-    public static void Permit(Right right, string name, ServerCallContext context) =>
-        ThrowIf(Caller.Of(context.GetHttpContext()).Check(right, name));
+    /// <summary>Ends the call if its client lacks a permission.</summary>
+    public static async ValueTask PermitAsync(Right right, string name, ServerCallContext context) =>
+        ThrowIf(await Caller.Of(context.GetHttpContext()).CheckOrCatchUpAsync(right, name));
 
     public static void ThrowIf(Problem? denial)
     {

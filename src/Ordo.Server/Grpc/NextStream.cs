@@ -5,6 +5,7 @@ using Ordo.Node;
 using Ordo.Node.Hosting;
 using Ordo.Protocol.V1;
 using Ordo.Server.Access;
+using Ordo.Server.Rest;
 using Ordo.State;
 
 namespace Ordo.Server.Grpc;
@@ -86,10 +87,20 @@ internal sealed class NextStream(MemberHost host, Caller caller, TimeSpan deadli
                     .AsException();
             }
 
+            var hasCaughtUp = false;
             foreach (var item in frame.Items)
             {
                 await _room.WaitAsync(cancellation);
-                Submit(frame, item);
+                var command = CommandOf(item);
+                var (right, name) = Permissions.Of(command);
+                var denial = caller.Check(right, name);
+                if (denial is not null && !hasCaughtUp)
+                {
+                    denial = await caller.CheckOrCatchUpAsync(right, name);
+                    hasCaughtUp = true; // Once is enough for all items that were sent together.
+                }
+
+                Submit(frame, item, command, denial);
             }
         }
 
@@ -107,17 +118,18 @@ internal sealed class NextStream(MemberHost host, Caller caller, TimeSpan deadli
         _news.Release();
     }
 
-    private void Submit(NextFrame frame, NextItem item)
+    private static Command CommandOf(NextItem item) =>
+        item.WhatCase == NextItem.WhatOneofCase.Issue ? RegistersFace.CommandOf(item.Name, item.Issue, item.Key)
+        : item.WhatCase != NextItem.WhatOneofCase.None ? TopicsFace.CommandOf(item)
+        : new NextCommand(
+            item.Name,
+            SequencesFace.CountOf(item.Count),
+            !item.MustExist,
+            item.Key.Length == 0 ? null : item.Key
+        );
+
+    private void Submit(NextFrame frame, NextItem item, Command command, Problem? denial)
     {
-        Command command =
-            item.WhatCase == NextItem.WhatOneofCase.Issue ? RegistersFace.CommandOf(item.Name, item.Issue, item.Key)
-            : item.WhatCase != NextItem.WhatOneofCase.None ? TopicsFace.CommandOf(item)
-            : new NextCommand(
-                item.Name,
-                SequencesFace.CountOf(item.Count),
-                !item.MustExist,
-                item.Key.Length == 0 ? null : item.Key
-            );
         var session =
             frame.SessionId == 0
                 ? (SessionPlace?)null
@@ -133,8 +145,7 @@ internal sealed class NextStream(MemberHost host, Caller caller, TimeSpan deadli
             _waiting++;
         }
 
-        var (right, name) = Permissions.Of(command);
-        if (caller.Check(right, name) is { } problem)
+        if (denial is { } problem)
         {
             waiting.End(CallProblem.Of(problem));
         }

@@ -48,7 +48,7 @@ internal sealed class TopicsFace(SequencesFace sequences, MemberRequests request
         ServerCallContext context
     )
     {
-        MemberRequests.Permit(Right.Read, request.Topic, context);
+        await MemberRequests.PermitAsync(Right.Read, request.Topic, context);
         MemberRequests.Check(
             TopicRules.CheckName(request.Topic) ?? (request.Next == 0 ? null : TopicRules.CheckOffset(request.Next))
         );
@@ -65,7 +65,7 @@ internal sealed class TopicsFace(SequencesFace sequences, MemberRequests request
         while (true)
         {
             var page = await NextAsync(reader, end.Token);
-            MemberRequests.Permit(Right.Read, request.Topic, context); // It may have been taken since.
+            await MemberRequests.PermitAsync(Right.Read, request.Topic, context); // It may have been taken since.
             var frame = new MessageFrame { TopicId = page.Topic };
             foreach (var message in page.Messages)
             {
@@ -144,7 +144,7 @@ internal sealed class TopicsFace(SequencesFace sequences, MemberRequests request
         ServerCallContext context
     )
     {
-        MemberRequests.Permit(Right.Take, request.Topic, context);
+        await MemberRequests.PermitAsync(Right.Take, request.Topic, context);
         MemberRequests.Check(
             request.Part > int.MaxValue ? $"part is {request.Part}; allowed: 0 to {int.MaxValue}." : null
         );

@@ -230,7 +230,7 @@ internal sealed class MemberFaults(World world)
 
             if (step is { Change: { } change })
             {
-                stage.Leader!.Serving!.Post(new ChangeInput(new Told(stage.World, change), change));
+                stage.Leader!.Serving!.Post(new ChangeInput(new Told(stage.World, change), change, Principal.System));
             }
 
             Ask(stage, next, then);

@@ -125,7 +125,7 @@ public sealed class AccessTable : IStateFeature
         return user with
         {
             Rules = request.Rules,
-            QuotaPercent = request.QuotaPercent,
+            QuotaPercent = request.QuotaPercent > 0 ? request.QuotaPercent : user.QuotaPercent,
         };
     }
 

@@ -148,7 +148,7 @@ public sealed record SetAccessCommand(
     bool OnlyFirst = false
 ) : Command
 {
-    /// <inheritdoc cref="AccessUser.QuotaPercent"/>
+    /// <summary>The user's share of each quota, from 1 to 100, or 0 to keep the current one.</summary>
     public int QuotaPercent { get; init; }
 
     internal AccessUser User => new(Name, Digest, Rules) { QuotaPercent = QuotaPercent };

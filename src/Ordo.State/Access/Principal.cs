@@ -30,13 +30,16 @@ public readonly record struct Principal(PrincipalKind Kind, ulong Id = 0)
 
     public static Principal Anonymous => new(PrincipalKind.Anonymous);
 
+    /// <summary>Whether the principal names a credential of a user.</summary>
+    public bool IsUser => Kind >= PrincipalKind.Token;
+
     internal static Principal Read(PrincipalKind kind, ref ByteReader reader) =>
         new(kind, kind >= PrincipalKind.Token ? reader.Var() : 0);
 
     /// <summary>Writes the ID, if this kind has one. The kind is part of the command's flags.</summary>
     internal void WriteId(ByteWriter writer)
     {
-        if (Kind >= PrincipalKind.Token)
+        if (IsUser)
         {
             writer.Var(Id);
         }

@@ -47,6 +47,9 @@ internal static class Footprint
 
     public static Usage Session => new(1, 256);
 
+    /// <summary>The object that holds a part of a checkpoint. Its bytes count as <see cref="Messages"/>.</summary>
+    public static Usage CheckpointPart => new(0, 48);
+
     public static Usage Sequence(int nameLength) => new(1, 640 + (2 * nameLength));
 
     public static Usage Key(int keyLength) => new(1, 56 + KeyFieldBytes + keyLength);

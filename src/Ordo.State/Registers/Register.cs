@@ -9,7 +9,7 @@ namespace Ordo.State;
 /// <summary>
 /// The register of one sequence: its periods, how their numbers are printed, and which document got which.
 /// </summary>
-/// <param name="owner">The owner of the sequence. The register itself and its formats count against that user.</param>
+/// <param name="owner">The owner of the sequence. The register itself counts against that user.</param>
 internal sealed class Register(ContentHash content, QuotaTable quotas, RegisterRow row, long start, ulong owner)
 {
     private readonly ByteWriter _scratch = new();
@@ -98,7 +98,7 @@ internal sealed class Register(ContentHash content, QuotaTable quotas, RegisterR
         while (_formats.Count > 0 && _formats[^1].From >= next.From)
         {
             content.Remove(_formats[^1]);
-            quotas.Refund(Resource.Registers, owner, FootprintOf(_formats[^1]));
+            quotas.Refund(Resource.Registers, _formats[^1].Owner, FootprintOf(_formats[^1]));
             _formats.RemoveAt(_formats.Count - 1);
             _read.RemoveAt(_read.Count - 1);
         }
@@ -106,7 +106,7 @@ internal sealed class Register(ContentHash content, QuotaTable quotas, RegisterR
         _formats.Add(next);
         _read.Add(NumberFormat.Of(next.Format, Row.Rule));
         content.Add(next);
-        quotas.Charge(Resource.Registers, owner, FootprintOf(next));
+        quotas.Charge(Resource.Registers, next.Owner, FootprintOf(next));
     }
 
     /// <summary>Whether numbers of another format could look like some that were given.</summary>
@@ -232,7 +232,7 @@ internal sealed class Register(ContentHash content, QuotaTable quotas, RegisterR
         foreach (var format in _formats)
         {
             content.Remove(format);
-            quotas.Refund(Resource.Registers, owner, FootprintOf(format));
+            quotas.Refund(Resource.Registers, format.Owner, FootprintOf(format));
         }
 
         content.Remove(Row);

@@ -34,7 +34,7 @@ internal readonly record struct RegisterRow(string Name, PeriodRule Rule, bool I
 }
 
 /// <summary>How numbers are printed from one period on, until the next format's.</summary>
-internal readonly record struct FormatRow(string Name, DateOnly From, string Format) : IRecord
+internal readonly record struct FormatRow(string Name, DateOnly From, string Format, ulong Owner) : IRecord
 {
     public void WriteTo(ByteWriter writer)
     {
@@ -42,9 +42,11 @@ internal readonly record struct FormatRow(string Name, DateOnly From, string For
         writer.Text(Name);
         writer.Var((ulong)From.DayNumber);
         writer.Text(Format);
+        writer.Var(Owner);
     }
 
-    public static FormatRow Read(ref ByteReader reader) => new(reader.Text(), ReadDay(ref reader), reader.Text());
+    public static FormatRow Read(ref ByteReader reader) =>
+        new(reader.Text(), ReadDay(ref reader), reader.Text(), reader.Var());
 
     internal static DateOnly ReadDay(ref ByteReader reader) =>
         DateOnly.FromDayNumber(reader.Count(DateOnly.MaxValue.DayNumber));

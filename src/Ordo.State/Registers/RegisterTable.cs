@@ -166,7 +166,7 @@ public sealed partial class RegisterTable : IStateFeature
         var retentionMs = create.KeyRetentionMs ?? RequestKey.DefaultRetentionMs;
         var added = _sequences.Create(create.Name, create.Start, step: 1, retentionMs, now, out var removed);
         var begun = Add(added, new RegisterRow(create.Name, rule, create.IsChronological));
-        begun.SetFormat(new FormatRow(create.Name, From: default, create.Format));
+        begun.SetFormat(new FormatRow(create.Name, From: default, create.Format, now.Owner));
         foreach (var (name, start) in create.Starts ?? Nowhere)
         {
             rule.TryRead(name, out var begin);
@@ -206,7 +206,7 @@ public sealed partial class RegisterTable : IStateFeature
             return full;
         }
 
-        register.SetFormat(new FormatRow(register.Row.Name, register.NextFree, format));
+        register.SetFormat(new FormatRow(register.Row.Name, register.NextFree, format, now.Owner));
         return CommandResult.Of(CommandStatus.Ok);
     }
 
@@ -349,7 +349,9 @@ public sealed partial class RegisterTable : IStateFeature
                     : Math.Max(0m, each.Value.Id - (decimal)register.LastOf(register.Find(each.Key)))
         );
         var missingCount = (long)Math.Min(missing.Values.Sum(), int.MaxValue);
-        if (CheckQuota(Footprint.Numbers(missingCount, keyLength: 0), now) is not null)
+        var newPeriods = above.Keys.Count(begin => register.Find(begin) is null);
+        var periods = new Usage(0, newPeriods * Footprint.Period(register.Row.Name.Length).Bytes);
+        if (CheckQuota(Footprint.Numbers(missingCount, keyLength: 0).Plus(periods), now) is not null)
         {
             return CommandStatus.RegistersFull;
         }

@@ -1,5 +1,6 @@
 using System;
 using System.Collections.Generic;
+using System.Linq;
 using System.Text;
 using Ordo.Machine;
 
@@ -9,7 +10,8 @@ namespace Ordo.State;
 internal sealed class RemovedNames
 {
     private readonly Dictionary<string, LinkedListNode<RemovedRow>> _byName = [];
-    private readonly LinkedList<RemovedRow> _byPosition = [];
+    private readonly Dictionary<ulong, LinkedList<RemovedRow>> _byOwner = [];
+    private ulong _lastPosition;
 
     public int Count => _byName.Count;
 
@@ -26,15 +28,19 @@ internal sealed class RemovedNames
     /// <summary>Adds a name; false when it is there, or was not removed later than all others.</summary>
     public bool TryAdd(in RemovedRow row)
     {
-        var fits =
-            (_byPosition.Last is not { } last || last.ValueRef.Position < row.Position)
-            && !_byName.ContainsKey(row.Name);
-        if (fits)
+        if (row.Position <= _lastPosition || _byName.ContainsKey(row.Name))
         {
-            _byName.Add(row.Name, _byPosition.AddLast(row));
+            return false;
         }
 
-        return fits;
+        if (!_byOwner.TryGetValue(row.Owner, out var rows))
+        {
+            rows = _byOwner[row.Owner] = [];
+        }
+
+        _byName.Add(row.Name, rows.AddLast(row));
+        _lastPosition = row.Position;
+        return true;
     }
 
     public bool TryForget(string name, out RemovedRow row)
@@ -42,32 +48,38 @@ internal sealed class RemovedNames
         var found = TryFind(name, out row);
         if (found)
         {
-            _byPosition.Remove(_byName[name]);
-            _byName.Remove(name);
+            _byName.Remove(name, out var node);
+            var rows = node!.List!;
+            rows.Remove(node);
+            if (rows.Count == 0)
+            {
+                _byOwner.Remove(row.Owner);
+            }
         }
 
         return found;
     }
 
-    /// <summary>Forgets the name that was removed first, and gives it. There must be one.</summary>
-    public RemovedRow ForgetFirst()
+    /// <summary>Forgets the oldest name of the user who has removed the most, and returns it. There must be one.</summary>
+    /// <remarks>A forgotten name starts at 1 again, so one user must not be able to push out the names of others.</remarks>
+    public RemovedRow ForgetOne()
     {
-        var first = _byPosition.First!.ValueRef;
-        _byPosition.RemoveFirst();
-        _byName.Remove(first.Name);
-        return first;
+        var oldest = _byOwner.MaxBy(owner => (owner.Value.Count, owner.Key)).Value.First!.Value;
+        TryForget(oldest.Name, out _);
+        return oldest;
     }
 
-    public RemovedImage Capture() => new([.. _byPosition]);
+    public RemovedImage Capture() => new([.. _byOwner.Values.SelectMany(rows => rows)]);
 }
 
-/// <summary>The removed names at one position, in the order of their removal.</summary>
+/// <summary>The removed names at one position. They are written in the order of their removal.</summary>
 internal sealed class RemovedImage(RemovedRow[] rows) : IImagePart
 {
     public RecordKind Kind => RecordKind.Removed;
 
     public void WriteTo(ImageWriter writer)
     {
+        Array.Sort(rows, static (x, y) => x.Position.CompareTo(y.Position));
         foreach (ref readonly var row in rows.AsSpan())
         {
             writer.Record(row);
@@ -78,7 +90,7 @@ internal sealed class RemovedImage(RemovedRow[] rows) : IImagePart
 /// <summary>
 /// A name that was removed: at which position, and the id with which its sequence would have gone on.
 /// </summary>
-internal readonly record struct RemovedRow(ulong Position, string Name, long NextId) : IRecord
+internal readonly record struct RemovedRow(ulong Position, string Name, long NextId, ulong Owner) : IRecord
 {
     public void WriteTo(ByteWriter writer)
     {
@@ -87,13 +99,14 @@ internal readonly record struct RemovedRow(ulong Position, string Name, long Nex
         writer.Byte((byte)Name.Length);
         Encoding.ASCII.GetBytes(Name, writer.Take(Name.Length));
         writer.UInt64((ulong)NextId);
+        writer.Var(Owner);
     }
 
     public static RemovedRow Read(ref ByteReader reader)
     {
         var position = reader.UInt64();
         var name = reader.Raw(reader.Byte());
-        var row = new RemovedRow(position, Encoding.ASCII.GetString(name), (long)reader.UInt64());
+        var row = new RemovedRow(position, Encoding.ASCII.GetString(name), (long)reader.UInt64(), reader.Var());
         if (!SequenceName.IsValid(name) || row.NextId < 0)
         {
             reader.Fail();

@@ -36,7 +36,7 @@ public sealed partial class SequenceTable : IStateFeature
         {
             CommandKind.Next => Next(request, now),
             CommandKind.CreateSequence => Create(request, now),
-            CommandKind.RemoveSequence => Remove(request, now.Position),
+            CommandKind.RemoveSequence => Remove(request, now),
             CommandKind.Release => CommandResult.Of(Release((ReleaseCommand)request.ToCommand(command.Kind), now)),
             _ => SetKeyRetention(request),
         };
@@ -192,7 +192,7 @@ public sealed partial class SequenceTable : IStateFeature
     }
 
     /// <summary>Removes a sequence with its keys, and remembers its name.</summary>
-    private CommandResult Remove(in SequenceRequest request, ulong position)
+    private CommandResult Remove(in SequenceRequest request, Moment now)
     {
         if (_byName.Find(request.Name) is not { } sequence)
         {
@@ -215,7 +215,7 @@ public sealed partial class SequenceTable : IStateFeature
         _content.Remove(sequence.Row);
         _byName.Remove(sequence.Row.Name);
         _quotas.Refund(Resource.Sequences, sequence.Row.Owner, Footprint.Sequence(sequence.Row.Name.Length));
-        Remember(new RemovedRow(position, sequence.Row.Name, nextId));
+        Remember(new RemovedRow(now.Position, sequence.Row.Name, nextId, now.Owner));
         return CommandResult.Of(CommandStatus.Ok);
     }
 
@@ -426,16 +426,13 @@ public sealed partial class SequenceTable : IStateFeature
     }
 
     /// <summary>
-    /// Adds a sequence, for which there is room. Where removed names take it, the one removed first is forgotten.
+    /// Adds a sequence, for which there is room. If removed names use that capacity, one of them is forgotten.
     /// </summary>
     private Sequence Add(in SequenceView row)
     {
-        // A removed name needs less memory than the smallest sequence, so it is counted as one.
-        var limit = _quotas.LimitOf(Resource.Sequences);
-        var maxNames = Math.Min(limit.Count, limit.Bytes / Footprint.Sequence(nameLength: 0).Bytes);
-        if (_removed.Count > 0 && _byName.Count + _removed.Count >= maxNames)
+        if (_byName.Count + _removed.Count >= _limits.MaxSequences)
         {
-            _content.Remove(_removed.ForgetFirst());
+            _content.Remove(_removed.ForgetOne());
         }
 
         var sequence = new Sequence(row);

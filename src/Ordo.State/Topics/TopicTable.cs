@@ -216,6 +216,11 @@ public sealed partial class TopicTable : IStateFeature
         _content.Remove(topic.Row);
         _content.Remove(topic.Content);
         _quotas.Refund(Resource.Topics, topic.Row.Owner, Footprint.Topic(topic.Row.Name.Length));
+        foreach (var checkpoint in topic.Checkpoints.Append(topic.Upload).OfType<Checkpoint>())
+        {
+            Refund(topic, checkpoint);
+        }
+
         foreach (var (owner, bytes) in topic.BytesByOwner)
         {
             _quotas.Refund(Resource.Messages, owner, Footprint.Messages(bytes));
@@ -320,6 +325,14 @@ public sealed partial class TopicTable : IStateFeature
             return CommandResult.Of(CommandStatus.MessagesFull);
         }
 
+        if (
+            _quotas.Check(Resource.Topics, now.User, Footprint.CheckpointPart, CheckpointExtraPercent) is
+            { } tooManyParts
+        )
+        {
+            return tooManyParts;
+        }
+
         if (coming is null && topic.Upload is { } abandoned)
         {
             // Part 0 replaces the unfinished upload, which frees the parts that this user sent.
@@ -350,6 +363,7 @@ public sealed partial class TopicTable : IStateFeature
         topic.Upload ??= new Checkpoint(upload, Offset: 0);
         Add(topic, topic.Upload.Add(record, topic.Seed));
         AddBytes(topic, Checkpoint.OwnerOf(record), record.Length);
+        _quotas.Charge(Resource.Topics, Checkpoint.OwnerOf(record), Footprint.CheckpointPart);
     }
 
     private CommandStatus Seal(Topic topic, in TopicRequest request, long timeMs)
@@ -482,16 +496,17 @@ public sealed partial class TopicTable : IStateFeature
 
     /// <summary>Trims messages that a checkpoint covers until more bytes fit the quota.</summary>
     /// <remarks>
-    /// This topic is trimmed first. Other topics are trimmed only for the cluster's quota, never for a user's share.
+    /// This topic is trimmed first. For a user's share, only that user's own messages in this topic are trimmed.
     /// </remarks>
     /// <returns>The result that rejects the command, or null if the bytes fit.</returns>
     private CommandResult? Reserve(Topic? topic, long bytes, Moment now)
     {
         while (_quotas.Check(Resource.Messages, now.User, Footprint.Messages(bytes)) is { } full)
         {
-            if (topic is not null && _covered.Contains(topic.Row.Name))
+            var isCovered = topic is not null && _covered.Contains(topic.Row.Name);
+            if (isCovered && (!full.IsUserQuota || BytesOwnedBy(now.Owner, topic!, messageCount: 1) > 0))
             {
-                LetGo(topic, 1);
+                LetGo(topic!, 1);
             }
             else if (!full.IsUserQuota && _covered.Min is { } name && _topics.TryGet(name, out var other))
             {
@@ -516,8 +531,14 @@ public sealed partial class TopicTable : IStateFeature
         }
     }
 
-    private void Refund(Topic topic, Checkpoint checkpoint) =>
-        checkpoint.Records.ForEach(part => AddBytes(topic, Checkpoint.OwnerOf(part), -part.Length));
+    private void Refund(Topic topic, Checkpoint checkpoint)
+    {
+        foreach (var part in checkpoint.Records)
+        {
+            AddBytes(topic, Checkpoint.OwnerOf(part), -part.Length);
+            _quotas.Refund(Resource.Topics, Checkpoint.OwnerOf(part), Footprint.CheckpointPart);
+        }
+    }
 
     private void LetGo(Topic topic, int count)
     {

@@ -72,7 +72,7 @@ internal static class AccessCommand
         };
         var quota = VerbOptions.Number(
             "--quota",
-            "The percentage of each cluster quota that the user may use. Default: 25, or 100 for a cluster admin.",
+            "The percentage of each cluster quota that the user may use. Without it, the share stays as it is: at first 25, or 100 for a cluster admin.",
             1,
             100
         );

@@ -62,7 +62,7 @@ public sealed class ReconfigurationTests
     {
         Array.ForEach(Others, other => Tell(other, FeatureLevel.Members));
         var asked = new Caller();
-        _trio.Post(_trio.Follower, new ChangeInput(asked, new MemberChange.Remove(1)));
+        _trio.Post(_trio.Follower, new ChangeInput(asked, new MemberChange.Remove(1), Principal.System));
         _trio.RunUntil(() => asked.Failure is not null);
         Assert.Equal(
             new Failure(
@@ -73,8 +73,8 @@ public sealed class ReconfigurationTests
         );
 
         var (one, other) = (new Caller(), new Caller());
-        _trio.Post(_trio.Leader, new ChangeInput(one, new MemberChange.Remove(Others[0].Value)));
-        _trio.Post(_trio.Leader, new ChangeInput(other, new MemberChange.Remove(Others[1].Value)));
+        _trio.Post(_trio.Leader, new ChangeInput(one, new MemberChange.Remove(Others[0].Value), Principal.System));
+        _trio.Post(_trio.Leader, new ChangeInput(other, new MemberChange.Remove(Others[1].Value), Principal.System));
         _trio.RunUntil(() => one.Result is not null && other.Failure is not null);
         Assert.Contains(
             "Another change of the members is under way",
@@ -89,7 +89,7 @@ public sealed class ReconfigurationTests
         Array.ForEach(Others, other => Tell(other, FeatureLevel.Members));
         var (leader, asked) = (_trio.Leader, new Caller());
         _trio.Holds = _ => true; // Nothing arrives any more.
-        _trio.Post(leader, new ChangeInput(asked, new MemberChange.Remove(Others[0].Value)));
+        _trio.Post(leader, new ChangeInput(asked, new MemberChange.Remove(Others[0].Value), Principal.System));
         _trio.RunFor(5);
         _trio.CutOff.Add(leader);
         _trio.Holds = _ => false;
@@ -138,7 +138,7 @@ public sealed class ReconfigurationTests
     private Caller Ask(MemberChange change)
     {
         var asked = new Caller();
-        _trio.Post(_trio.Leader, new ChangeInput(asked, change));
+        _trio.Post(_trio.Leader, new ChangeInput(asked, change, Principal.System));
         _trio.RunUntil(() => asked.Failure is not null || asked.Result is not null);
         return asked;
     }

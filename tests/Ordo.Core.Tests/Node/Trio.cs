@@ -134,11 +134,25 @@ internal sealed class Trio
         _disks[id].Crash(new SeededRandom(1));
     }
 
-    public Caller Submit(MemberId id, Command command, SessionPlace? session = null, int deadlineMs = 5000)
+    public Caller Submit(
+        MemberId id,
+        Command command,
+        SessionPlace? session = null,
+        int deadlineMs = 5000,
+        Principal? principal = null
+    )
     {
         var caller = new Caller();
         _inputs[id]
-            .Add(new SubmitInput(caller, command, session, new Instant(Now) + TimeSpan.FromMilliseconds(deadlineMs)));
+            .Add(
+                new SubmitInput(
+                    caller,
+                    command,
+                    session,
+                    new Instant(Now) + TimeSpan.FromMilliseconds(deadlineMs),
+                    principal ?? Principal.System
+                )
+            );
         return caller;
     }
 

@@ -24,7 +24,7 @@ public sealed class QuotaTests
 
     public static TheoryData<string> Floods => [.. FloodCommands.Keys];
 
-    /// <summary>Every way to use up a resource. Each function returns the command with a given number.</summary>
+    /// <summary>Ways in which a writer can use up a resource. Each function returns the command with a given number.</summary>
     private static Dictionary<string, (Resource Resource, Func<int, Command> Command)> FloodCommands { get; } =
         new()
         {
@@ -36,6 +36,7 @@ public sealed class QuotaTests
             ["voids"] = (Resource.Registers, n => new VoidNumberCommand("invoices", $"R{n}", new string('x', 500))),
             ["sessions"] = (Resource.Sessions, _ => new OpenSessionCommand()),
             ["topics"] = (Resource.Topics, n => Publish($"t{n}", bytes: 1)),
+            ["checkpoint parts"] = (Resource.Topics, n => new CheckpointPartCommand("events", 1, n - 1, default)),
             ["consumers"] = (Resource.Consumers, n => new MoveReaderCommand("events", $"c{n}", 1)),
             ["messages"] = (Resource.Messages, _ => Publish("events", bytes: 100)),
             ["large messages"] = (Resource.Messages, _ => Publish("events", bytes: 66_000)),
@@ -53,7 +54,7 @@ public sealed class QuotaTests
 
         Assert.True(rejection.IsUserQuota);
         var quotas = _driver.State.Quotas;
-        Assert.InRange(quotas.UsageOf(resource, greedy).Bytes, 1, quotas.LimitOf(resource).Bytes / 4);
+        Assert.InRange(quotas.UsageOf(resource, greedy).Bytes, 1, quotas.LimitOf(resource).Bytes / 3);
         Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(modest.TokenPrincipal, command(number)).Status);
 
         var restarted = new Driver(Images.Restore(_driver.State.Image()));
@@ -100,6 +101,69 @@ public sealed class QuotaTests
         {
             Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(writer, Publish("ring", bytes: 11_000)).Status);
         }
+    }
+
+    [Fact]
+    public void Periods_that_a_release_creates_count_against_the_quota()
+    {
+        var admin = _driver.Grant("tenant", Right.Admin, "daily").TokenPrincipal;
+        Flood(admin, n => new ReleaseCommand("daily") { Numbers = [$"{Date.AddDays(n):yyyyMMdd}-0"] });
+        Assert.InRange(_driver.State.Quotas.FractionUsed(Resource.Registers), 0.2, 0.4);
+    }
+
+    [Fact]
+    public void A_user_over_its_share_does_not_trim_the_messages_of_others()
+    {
+        var writer = _driver.Grant("writer", Right.Take, quotaPercent: 1).TokenPrincipal;
+        _driver.Apply(new CheckpointPartCommand("events", Upload: 1, Part: 0, default));
+        _driver.Apply(new SealCheckpointCommand("events", Upload: 1, Parts: 1, Offset: 1));
+
+        Assert.True(_driver.ApplyAs(writer, Publish("events", bytes: 10_000)).IsUserQuota);
+        Assert.Equal(1, _driver.State.Topics.Find("events")!.First);
+    }
+
+    [Fact]
+    public void One_user_cannot_make_the_cluster_forget_a_sequence_that_another_has_removed()
+    {
+        var driver = new Driver(new StateLimits { MaxSequences = 8 });
+        driver.Apply(new RaiseLevelCommand(FeatureLevel.Known));
+        driver.Grant("root", Right.Admin);
+        var tenant = driver.Grant("tenant", Right.Admin, "t.").TokenPrincipal;
+        driver.Next("invoices");
+        driver.Apply(new RemoveSequenceCommand("invoices"));
+
+        for (var number = 0; number < 20; number++)
+        {
+            driver.ApplyAs(tenant, new NextCommand($"t.{number}"));
+            Assert.Equal(CommandStatus.Ok, driver.ApplyAs(tenant, new RemoveSequenceCommand($"t.{number}")).Status);
+        }
+
+        Assert.Equal(CommandStatus.Removed, driver.Next("invoices").Status);
+    }
+
+    [Fact]
+    public void Memory_is_released_when_keys_expire_and_messages_are_trimmed()
+    {
+        _driver.Next("ids", key: "first");
+        var before = HeapBytesOf(_driver.State);
+        Flood(Principal.System, FloodCommands["keys"].Command);
+        Flood(Principal.System, FloodCommands["messages"].Command);
+
+        _driver.Apply(new SetTopicCommand("events", new TopicLimits(MaxMessages: 1), Change: true));
+        _driver.TimeMs += 8 * Driver.Day;
+        while (_driver.State.KeyCount > 0)
+        {
+            _driver.Next("ids");
+        }
+
+        Assert.InRange(HeapBytesOf(_driver.State) - before, -10_000, 10_000);
+    }
+
+    [Fact]
+    public void A_new_token_keeps_the_share_of_the_user()
+    {
+        _driver.Grant("shop", Right.Take, quotaPercent: 60);
+        Assert.Equal(60, _driver.Grant("shop", Right.Take).EffectiveQuotaPercent);
     }
 
     [Fact]

@@ -53,6 +53,13 @@ public sealed class RevocationTests
         await cluster.StartAsync(3);
 
         var api = cluster.Api(3);
+
+        // The status needs no quorum, but it does need a user.
+        await Until.TrueAsync("the status is served", async () =>
+            (await api.SendAsync("GET", "/v1/cluster", headers: admin)).Status == HttpStatusCode.OK
+        );
+        Assert.Equal(HttpStatusCode.Unauthorized, (await api.GetAsync("/v1/cluster")).Status);
+
         (string Method, string Path)[] requests =
         [
             ("GET", "/v1/sequences/ids?read=local"),
@@ -65,12 +72,6 @@ public sealed class RevocationTests
         {
             Assert.Equal(HttpStatusCode.ServiceUnavailable, (await api.SendAsync(method, path, headers: fired)).Status);
         }
-
-        // The status needs no quorum, but it does need a user.
-        await Until.TrueAsync("the status is served", async () =>
-            (await api.SendAsync("GET", "/v1/cluster", headers: admin)).Status == HttpStatusCode.OK
-        );
-        Assert.Equal(HttpStatusCode.Unauthorized, (await api.GetAsync("/v1/cluster")).Status);
     }
 
     [Theory]

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Net;
 using Ordo.Client;
 using Ordo.Server.Access;
@@ -125,6 +126,32 @@ public sealed class TenantTests
     }
 
     [Fact]
+    public async Task Incomplete_gRPC_messages_beyond_the_memory_limit_are_rejected()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var cluster = new Cluster(1) { With = options => options with { MemoryBytes = 128 * 1024 * 1024 } };
+        await cluster.StartAsync(1);
+        using var http = new HttpClient { BaseAddress = cluster.Api(1).Address, Timeout = Until.Limit };
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+
+        // The limit is 4 MiB, so not all of these fit.
+        var calls = Enumerable
+            .Range(0, 6)
+            .Select(_ => new HttpRequestMessage(HttpMethod.Post, "/ordo.v1.Topics/Publish")
+            {
+                Version = HttpVersion.Version20,
+                VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+                Content = new IncompleteMessage(end.Token),
+            })
+            .Select(request => http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, end.Token))
+            .ToList();
+
+        using var first = await await Task.WhenAny(calls);
+        Assert.Equal(["14"], first.Headers.GetValues("grpc-status"));
+        await end.CancelAsync();
+    }
+
+    [Fact]
     public void The_large_requests_of_one_user_leave_memory_for_the_others()
     {
         var memory = new RequestMemory(maxBytes: 1000);
@@ -139,6 +166,33 @@ public sealed class TenantTests
         }
 
         Assert.NotNull(memory.TryReserve(user: null, 1000));
+    }
+
+    /// <summary>A gRPC message of 1,000,000 bytes whose last byte is never sent.</summary>
+    private sealed class IncompleteMessage : HttpContent
+    {
+        private readonly CancellationToken _end;
+
+        public IncompleteMessage(CancellationToken end)
+        {
+            _end = end;
+            Headers.ContentType = new("application/grpc");
+        }
+
+        protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
+        {
+            var bytes = new byte[5 + 999_999];
+            BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(1), 1_000_000);
+            await stream.WriteAsync(bytes, _end);
+            await stream.FlushAsync(_end);
+            await Task.Delay(Timeout.Infinite, _end);
+        }
+
+        protected override bool TryComputeLength(out long length)
+        {
+            length = 0;
+            return false;
+        }
     }
 
     private sealed class Total : IReplicated<int, int>
