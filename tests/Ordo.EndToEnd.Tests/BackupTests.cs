@@ -52,6 +52,11 @@ public sealed class BackupTests
         );
         Assert.Equal(["16"], (await OrdoAsync("next", "invoices")).Succeeded());
         Assert.Equal(["8"], (await OrdoAsync("next", "new")).Succeeded());
+        Assert.Contains(
+            "'new' is already past 3",
+            Assert.Single((await OrdoAsync("seq", "release", "--above", "new=3")).Errors),
+            StringComparison.Ordinal
+        );
         (await OrdoAsync("next", "tickets")).SaysOnly(1, "restored from a backup");
         Assert.StartsWith(
             "all sequences of the backup go on",

@@ -279,7 +279,7 @@ internal sealed partial class MemberLinks : IAsyncDisposable
             {
                 WrongCluster ??= new OrdoRefusedException(
                     OrdoRefusal.WrongCluster,
-                    $"{all} List the members of the cluster that is meant."
+                    $"{all} List the members of the intended cluster. If it was restored, restart this application."
                 );
             }
         }

@@ -66,7 +66,8 @@ internal sealed class Caller
         return new Problem(
             StatusCodes.Status403Forbidden,
             "forbidden",
-            $"{who} lacks the '{permission}' permission on {target}. An admin can add it with 'ordo access grant'."
+            $"{who} lacks the '{permission}' permission on {target}. An admin can run "
+                + "'ordo access grant NAME --keep-token' with all permissions that the user should have."
         );
     }
 
@@ -141,7 +142,15 @@ internal sealed class Caller
 
     private Problem WhyUnauthenticated(IReadOnlyList<AccessUser> users)
     {
-        if (_tokenDigest is not null || UserNamedByCertificate(users) is not { } user)
+        if (_tokenDigest is not null)
+        {
+            return Unauthenticated with
+            {
+                Detail = "The token is not valid. It may have been revoked or replaced. Ask an admin for a new one.",
+            };
+        }
+
+        if (UserNamedByCertificate(users) is not { } user)
         {
             return Unauthenticated;
         }

@@ -236,7 +236,7 @@ internal static class CommandProblem
             ? new Problem(
                 StatusCodes.Status429TooManyRequests,
                 code,
-                $"This user's {quota} An admin can raise the user's share with 'ordo access grant --quota'."
+                $"This user's {quota} An admin can repeat the user's 'ordo access grant' with --keep-token and a higher --quota."
             )
             : Problem.NotDone(code, $"The cluster's {quota} See 'ordo cluster quotas'.");
     }

@@ -95,6 +95,14 @@ internal static class AccessCommand
 
         verb.SetAction(parsed =>
         {
+            if (rights.All(right => parsed.GetValue(right) is null or []))
+            {
+                throw new CommandException(
+                    "No permission was given. List all that the user should have with --read, --take or --admin, because they replace the current ones.",
+                    CommandException.Usage
+                );
+            }
+
             var token = parsed.GetValue(keeps)
                 ? null
                 : $"ordo-{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(20))}";

@@ -157,6 +157,16 @@ internal static class RestoreCommand
             foreach (var release in releases)
             {
                 Console.Out.WriteLine(ReleaseOptions.Told(release));
+                if (state.Sequences.TryGet(release.Name, out var sequence))
+                {
+                    var periods = state.Registers.Describe(release.Name)?.Periods ?? [];
+                    ReleaseWarning.WriteIfTooLow(
+                        release,
+                        sequence.Last,
+                        sequence.Step,
+                        periods.Select(period => period.LastText)
+                    );
+                }
             }
 
             RestoreReport.Write(Console.Out, state, users.NewAdminToken);

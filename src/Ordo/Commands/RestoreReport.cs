@@ -21,6 +21,7 @@ internal static class RestoreReport
               numbers that were voided or archived, and periods that were closed or reopened
               published and skipped messages, checkpoints, and consumer offsets
             Idempotency keys that were first used after the backup are unknown, so a retry gets a new number.
+            Restart applications that use the client library, because this is a new cluster with a new ID.
             """
         );
         output.WriteLine();

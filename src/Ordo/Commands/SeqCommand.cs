@@ -297,6 +297,17 @@ internal static class SeqCommand
                     }
                 );
                 Console.Out.WriteLine(ReleaseOptions.Told(release));
+                if (above > 0 || release.Numbers.Count > 0)
+                {
+                    var sequence = client.Send(new ApiRequest("GET", $"/v1/sequences/{name}"));
+                    var periods = sequence.List("periods");
+                    ReleaseWarning.WriteIfTooLow(
+                        release,
+                        sequence.Number("last"),
+                        sequence.Number("step"),
+                        periods.Select(period => period.Text("lastText"))
+                    );
+                }
             }
         });
         return verb;
