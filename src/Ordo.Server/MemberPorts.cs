@@ -65,7 +65,11 @@ internal sealed class MemberPorts(
             .ConfigureKestrel(kestrel => Ports.Configure(kestrel, options, address, host, apiPort, portLimits.Peers));
         // A connection keeps its first buffer of 4 KiB, or each message would cost one more call of the system to see
         // that there is one.
-        builder.WebHost.UseSockets(sockets => sockets.WaitForDataBeforeAllocatingBuffer = false);
+        builder.WebHost.UseSockets(sockets =>
+        {
+            sockets.WaitForDataBeforeAllocatingBuffer = false;
+            sockets.MaxReadBufferSize = PortLimits.ReadAheadBytes;
+        });
         SharedPort.AddTo(builder.Services);
         GrpcFaces.Add(builder.Services, host, options);
         TellOf(portLimits, apiPort, options.Certificate, host.Metrics.Meter);

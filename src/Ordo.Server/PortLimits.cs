@@ -8,6 +8,12 @@ namespace Ordo.Server;
 /// </summary>
 internal sealed partial class PortLimits : IDisposable
 {
+    /// <summary>How much a connection receives ahead of its request handler. Kestrel's default is 1 MiB.</summary>
+    public const int ReadAheadBytes = 64 * 1024;
+
+    /// <summary>A connection with full buffers uses about a third of this, so connections get a third of the heap.</summary>
+    private const int HeapBytesPerConnection = 512 * 1024;
+
     private const int MaxPeerConnections = 1024; // Every member dials one; more come from members that dial again, or from strangers.
     private const int LeastWaiting = 64; // A port with few connections takes a burst of new ones, which say nothing for a moment.
 
@@ -25,10 +31,13 @@ internal sealed partial class PortLimits : IDisposable
             LogLowered(log, files.Limit, room, options.MaxConnections);
         }
 
+        var maxConnections = (int)
+            Math.Clamp(options.EffectiveMemoryBytes / HeapBytesPerConnection, LeastWaiting, int.MaxValue);
+        maxConnections = Math.Min(maxConnections, options.MaxConnections);
         Api = new ConnectionLimit(
             "API",
             MostClients,
-            "Have clients reuse connections, or raise requests:maxConnections and the limit of open files (ulimit -n).",
+            "Have clients reuse connections, or raise requests:maxConnections and the limit of open files (ulimit -n). Each also needs 512 KiB of heap.",
             log,
             TimeProvider.System
         );
@@ -48,7 +57,7 @@ internal sealed partial class PortLimits : IDisposable
             TimeProvider.System
         );
 
-        int MostClients() => Math.Min(options.MaxConnections, files.ApiConnections(_parts));
+        int MostClients() => Math.Min(maxConnections, files.ApiConnections(_parts));
     }
 
     public long Refused => Api.Refused + Waiting.Refused + Peers.Refused;

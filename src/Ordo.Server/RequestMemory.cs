@@ -6,10 +6,10 @@ using Ordo.State;
 
 namespace Ordo.Server;
 
-/// <summary>Limits the memory used by large request bodies and gRPC messages that are in progress.</summary>
+/// <summary>Limits the memory used by large request bodies, gRPC messages and responses that are in progress.</summary>
 /// <remarks>
-/// Quotas limit the state, but a body uses memory before its command is proposed. Each user may use the same share of
-/// this limit as of the quotas, so one user's slow uploads cannot block the others.
+/// Quotas limit the state, but a client decides how long its request or its response stays in a buffer. Each user may
+/// use the same share of this limit as of the quotas, so one user's slow transfers cannot block the others.
 /// </remarks>
 internal sealed class RequestMemory(long maxBytes)
 {
@@ -21,6 +21,8 @@ internal sealed class RequestMemory(long maxBytes)
         "Busy: too many large requests are in progress at this member. Retry after a moment."
     );
 
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
+
     private readonly Lock _lock = new();
     private readonly Dictionary<ulong, long> _bytesByUser = [];
     private long _bytes;
@@ -28,6 +30,11 @@ internal sealed class RequestMemory(long maxBytes)
     /// <summary>Reserves memory until the request ends. Returns the error if there is not enough.</summary>
     public static Problem? Reserve(HttpContext context, long bytes)
     {
+        if (bytes <= SmallBodyBytes)
+        {
+            return null;
+        }
+
         var memory = context.RequestServices.GetRequiredService<RequestMemory>();
         if (memory.TryReserve(Caller.Of(context).User, bytes) is not { } reservation)
         {
@@ -38,9 +45,35 @@ internal sealed class RequestMemory(long maxBytes)
         return null;
     }
 
+    /// <summary>Reserves memory for one page of a stream, and waits until there is enough.</summary>
+    /// <returns>The reservation, to be disposed once the page is sent, or null if the page is small.</returns>
+    public static async ValueTask<IDisposable?> ReserveAsync(
+        HttpContext context,
+        long bytes,
+        CancellationToken cancellation
+    )
+    {
+        if (bytes <= SmallBodyBytes)
+        {
+            return null;
+        }
+
+        var memory = context.RequestServices.GetRequiredService<RequestMemory>();
+        while (true)
+        {
+            if (memory.TryReserve(Caller.Of(context).User, bytes) is { } reservation)
+            {
+                return reservation;
+            }
+
+            await Task.Delay(RetryInterval, cancellation);
+        }
+    }
+
     /// <summary>Reserves memory. Returns null if the member or the user has reached the limit.</summary>
     public IDisposable? TryReserve(AccessUser? user, long bytes)
     {
+        bytes = Math.Min(bytes, maxBytes / 2); // Otherwise the largest page might never fit.
         var userId = user?.Id ?? 0;
         var userLimit = maxBytes * (user?.EffectiveQuotaPercent ?? 100) / 100;
         lock (_lock)

@@ -72,7 +72,10 @@ internal sealed class TopicsFace(SequencesFace sequences, MemberRequests request
                 frame.Messages.Add(Shown(message));
             }
 
-            await responseStream.WriteAsync(frame, end.Token);
+            using (await RequestMemory.ReserveAsync(context.GetHttpContext(), frame.CalculateSize(), end.Token))
+            {
+                await responseStream.WriteAsync(frame, end.Token);
+            }
         }
     }
 
@@ -171,6 +174,7 @@ internal sealed class TopicsFace(SequencesFace sequences, MemberRequests request
             context,
             TopicRules.CheckName(request.Topic)
         );
+        MemberRequests.ThrowIf(RequestMemory.Reserve(context.GetHttpContext(), TopicRules.MaxPartBytes));
         return found switch
         {
             (null, _) => throw CallProblem

@@ -69,7 +69,11 @@ internal sealed class CheckpointRoutes(MemberFace face)
             return;
         }
 
-        if (found.Checkpoint is { } checkpoint)
+        if (RequestMemory.Reserve(context, TopicRules.MaxPartBytes) is { } busy)
+        {
+            busy.Write(context.Response);
+        }
+        else if (found.Checkpoint is { } checkpoint)
         {
             await SendAsync(context, checkpoint);
         }

@@ -99,13 +99,17 @@ internal sealed class MessageEvents(MemberFace face, TimeProvider time, Cancella
                 continue;
             }
 
-            if (
-                (await next).Value is not { } page
-                || Caller.Of(context).Check(Right.Read, reader.Topic) is not null
-                || !Write(context.Response.BodyWriter, page)
-            )
+            if ((await next).Value is not { } page || Caller.Of(context).Check(Right.Read, reader.Topic) is not null)
             {
                 return;
+            }
+
+            using (await RequestMemory.ReserveAsync(context, MessageJson.EstimateBytes(page), end))
+            {
+                if (!Write(context.Response.BodyWriter, page) || !await SlowReaders.SendAsync(context, time))
+                {
+                    return;
+                }
             }
 
             next = reader.NextAsync(end);

@@ -33,6 +33,23 @@ internal static class MessageJson
         writer.WriteEndObject();
     }
 
+    /// <summary>Estimates the size of a page as JSON. A byte that must be escaped can take six.</summary>
+    public static long EstimateBytes(TopicPage page)
+    {
+        const int fieldBytes = 120;
+        long bytes = 0;
+        foreach (var message in page.Messages)
+        {
+            bytes += fieldBytes + message.Type.Length + (message.Data.Length * 4L / 3);
+            foreach (var value in IsTextual(message.Type) ? message.Data.Span : [])
+            {
+                bytes += value is < (byte)' ' or > (byte)'~' ? 5 : 0;
+            }
+        }
+
+        return bytes;
+    }
+
     /// <summary>Writes the next offset, and the cursor with which a read continues there.</summary>
     public static void WriteNext(Utf8JsonWriter writer, in TopicPlace next)
     {

@@ -324,6 +324,10 @@ internal sealed class MessageRoutes(MemberFace face, CancellationToken stopping)
         {
             MessageProblem.Write(response, name, page);
         }
+        else if (RequestMemory.Reserve(response.HttpContext, MessageJson.EstimateBytes(page)) is { } busy)
+        {
+            busy.Write(response);
+        }
         else
         {
             Json.Write(response, writer =>

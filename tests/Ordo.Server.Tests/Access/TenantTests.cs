@@ -152,6 +152,33 @@ public sealed class TenantTests
     }
 
     [Fact]
+    public async Task Unread_pages_beyond_the_share_of_a_user_are_rejected()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var cluster = new Cluster(1) { With = options => options with { MemoryBytes = 256 * 1024 * 1024 } };
+        await cluster.StartAsync(1);
+        var api = cluster.Api(1);
+        var admin = await GrantAsync(api, "root", "admin");
+        var (header, token) = await GrantAsync(api, "greedy", "read", admin);
+        const string path = "/v1/topics/events/messages";
+        await api.SendAsync("POST", path, new string('\u0001', 500_000), "text/plain", admin);
+        using var http = new HttpClient
+        {
+            BaseAddress = api.Address,
+            DefaultRequestVersion = HttpVersion.Version20,
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
+        };
+        http.DefaultRequestHeaders.Add(header, token);
+
+        // Flow control keeps the first response, which is 3 MB as JSON, in the member's memory.
+        using var unread = await http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancellation);
+        using var second = await http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancellation);
+
+        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.ServiceUnavailable), (unread.StatusCode, second.StatusCode));
+        Assert.Equal(HttpStatusCode.OK, (await api.SendAsync("GET", path, headers: admin)).Status);
+    }
+
+    [Fact]
     public void The_large_requests_of_one_user_leave_memory_for_the_others()
     {
         var memory = new RequestMemory(maxBytes: 1000);
@@ -162,10 +189,12 @@ public sealed class TenantTests
             Assert.Null(memory.TryReserve(greedy, 200));
             using var other = memory.TryReserve(greedy with { Id = 2 }, 200);
             Assert.NotNull(other);
-            Assert.Null(memory.TryReserve(user: null, 601));
+            using var third = memory.TryReserve(user: null, 500);
+            Assert.Null(memory.TryReserve(user: null, 101));
         }
 
-        Assert.NotNull(memory.TryReserve(user: null, 1000));
+        Assert.NotNull(memory.TryReserve(user: null, 500));
+        Assert.NotNull(memory.TryReserve(user: null, 500));
     }
 
     /// <summary>A gRPC message of 1,000,000 bytes whose last byte is never sent.</summary>
