@@ -56,15 +56,15 @@ internal sealed class Enrollment(EtcdKeys keys, CarrierMember member)
                         + "whether etcd:prefix is right; to begin a new cluster, start a member once with --bootstrap.";
                 }
 
-                if (await member.FindServingPeer() is { } peer)
+                if (await member.CheckPeers() is { } reason)
                 {
                     if ((await keys.ReadAsync("members/")).Below("members/").Any())
                     {
                         continue; // The peer has bootstrapped this very cluster in the meantime.
                     }
 
-                    return $"There is no cluster below '{keys.Prefix}' in etcd, but member {peer} already belongs to "
-                        + "one, so this member does not bootstrap. Give it the same etcd:servers and etcd:prefix.";
+                    return $"This member does not bootstrap. There is no cluster below '{keys.Prefix}' in etcd, but "
+                        + reason;
                 }
             }
 

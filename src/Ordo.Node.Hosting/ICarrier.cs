@@ -32,8 +32,9 @@ public interface ICarrier : IAsyncDisposable
 /// <param name="Disk">Where the carrier may keep a small file of its own.</param>
 /// <param name="Post">Takes what the leader says, from any thread.</param>
 /// <param name="Fail">Stops the member, and says why.</param>
-/// <param name="FindServingPeer">
-/// Asks the configured peers, and returns the number of one that serves a cluster, or null if none does.
+/// <param name="CheckPeers">
+/// Asks the configured peers before a bootstrap. Returns null if each of them is unreachable or serves no cluster.
+/// Otherwise, returns the reason to wait, as text that continues "There is no cluster, but".
 /// </param>
 public sealed record CarrierMember(
     Hello Greeting,
@@ -42,6 +43,6 @@ public sealed record CarrierMember(
     IDisk Disk,
     Action<MemberInput> Post,
     Action<Exception> Fail,
-    Func<Task<int?>> FindServingPeer,
+    Func<Task<string?>> CheckPeers,
     ILogger Log
 );

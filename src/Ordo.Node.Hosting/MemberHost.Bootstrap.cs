@@ -73,19 +73,28 @@ public sealed partial class MemberHost
     }
 
     /// <summary>Members on etcd have no connections to each other, so they are asked only before a bootstrap.</summary>
-    private async Task<int?> FindServingPeerAsync()
+    private async Task<string?> CheckPeersAsync()
+    {
+        var reasons = await Task.WhenAll(
+            _options.Members.Where(member => member.Id != _options.Self).Select(CheckPeerAsync)
+        );
+        return Array.Find(reasons, reason => reason is not null);
+    }
+
+    /// <summary>Returns why a configured peer rules out a bootstrap on etcd, or null if it does not.</summary>
+    private async Task<string?> CheckPeerAsync(ConfiguredMember peer)
     {
         // The request names no cluster, because this member does not belong to one yet.
         var request = new Hello(Self, MemberId.None, _directory.Identity.Mark, Roster: null);
-        var responses = await Task.WhenAll(
-            _options
-                .Members.Where(member => member.Id != _options.Self)
-                .Select(member => PeerLink.AskAsync(member.PeerEndPoint, request, _options.Certificates?.Invoke()))
-        );
-        return responses
-            .Select(response => response.Hello)
-            .FirstOrDefault(hello => hello is { HasLeader: true } or { Roster.IsCarried: false })
-            ?.From.Value;
+        return await PeerLink.AskAsync(peer.PeerEndPoint, request, _options.Certificates?.Invoke()) switch
+        {
+            ({ HasLeader: true } or { Roster.IsCarried: false }, _, _) =>
+                $"member {peer.Id} already belongs to one. Give both members the same etcd:servers and etcd:prefix.",
+            (null, var problem, IsReachable: true) =>
+                $"member {peer.Id} may belong to one. It accepts connections at {MemberAddress.Of(peer.PeerEndPoint)}, "
+                    + $"but the handshake failed: {problem} Check that member, its address and the TLS settings.",
+            _ => null,
+        };
     }
 
     private void LogInitialState()

@@ -84,7 +84,7 @@ public sealed partial class MemberHost
                 _directory.Disk,
                 PostQuietly,
                 Fail,
-                FindServingPeerAsync,
+                CheckPeersAsync,
                 _log
             )
         );

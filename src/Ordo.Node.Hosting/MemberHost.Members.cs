@@ -56,7 +56,7 @@ public sealed partial class MemberHost
             );
         }
 
-        var (hello, problem) = await PeerLink.AskAsync(
+        var (hello, problem, _) = await PeerLink.AskAsync(
             place,
             ((IPeerHost)this).HelloTo(MemberId.None),
             _options.Certificates?.Invoke()

@@ -585,8 +585,12 @@ public sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposab
         }
     }
 
+    // A duplicate rejects requests at once, although its event loop stops only after the discovery has been saved.
     private Failure? NotRunning() =>
-        _view is not null && !_draining && !_turns.IsCancellationRequested
+        _view is not null
+        && !_draining
+        && !_turns.IsCancellationRequested
+        && _formation.State != FormationState.Duplicate
             ? null
             : new Failure(FailureKind.NotDone, ReasonNotRunning());
 

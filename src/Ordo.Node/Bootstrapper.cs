@@ -96,7 +96,7 @@ internal sealed class Bootstrapper
 
     /// <summary>Records a connection attempt that ended without a handshake.</summary>
     /// <param name="peer">The configured member that was dialed.</param>
-    /// <param name="isReachable">Whether something answered there, which may belong to a cluster.</param>
+    /// <param name="isReachable">Whether something accepted the connection. It may belong to a cluster.</param>
     public void OnDialFailed(MemberId peer, bool isReachable)
     {
         if (isReachable)

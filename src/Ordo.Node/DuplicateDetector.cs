@@ -19,19 +19,23 @@ public readonly record struct LocalStatus(long UnixMs, bool HasLeader = false, M
 /// Decides whether this member's cluster was bootstrapped beside an existing one that was unreachable at the time.
 /// </summary>
 /// <remarks>
-/// Two clusters only exchange handshakes if one of them lists an address of the other. Stopping a cluster is drastic,
-/// so it takes more than that: the cluster must be the newer one, it must be recently bootstrapped, and the peer must
-/// be more than a stale or misplaced data directory.
+/// Stopping a cluster is drastic, so it takes more than meeting another one. This cluster must be the newer one and
+/// recently bootstrapped. The older cluster must list this member's address or have the same name. It must also have a
+/// leader, or show as many members as this cluster needs for a quorum. For a cluster of one, that is a single member.
 /// </remarks>
-internal sealed class DuplicateDetector
+/// <param name="nameHash">This member's <see cref="Hello.NameHash"/>.</param>
+internal sealed class DuplicateDetector(Guid nameHash)
 {
+    /// <summary>The number of older clusters whose members are counted at the same time.</summary>
+    private const int MaxClusters = 64;
+
     /// <summary>
     /// After this time a cluster counts as established, and no other cluster can stop it. Without a limit, a reused IP
     /// address could stop a cluster that has served for years.
     /// </summary>
     private static readonly TimeSpan EstablishedAfter = TimeSpan.FromHours(24);
 
-    private readonly HashSet<int> _outsiders = [];
+    private readonly Dictionary<Guid, HashSet<int>> _outsidersByCluster = [];
 
     /// <summary>Returns whether a handshake shows that this member's cluster must stop.</summary>
     /// <param name="own">The identity of this member, which belongs to a cluster.</param>
@@ -39,6 +43,14 @@ internal sealed class DuplicateDetector
     /// <param name="hello">A handshake from a member of another cluster.</param>
     public bool IsDuplicate(DirectoryIdentity own, LocalStatus status, Hello hello)
     {
+        // A member dials only the addresses that its cluster lists, but it responds to anyone. A response may thus come
+        // from an unrelated cluster behind a reused IP address or a mistyped port.
+        var hasSameName = nameHash != Guid.Empty && hello.NameHash == nameHash;
+        if (hello.IsResponse && !hasSameName)
+        {
+            return false;
+        }
+
         var ageMs = status.UnixMs - own.Origin.UnixMs;
         var isRecent = own.Origin.IsBootstrapped && ageMs < EstablishedAfter.TotalMilliseconds;
         var isPeerOlder = hello.Origin.UnixMs > 0 && hello.Origin.UnixMs < own.Origin.UnixMs;
@@ -64,7 +76,24 @@ internal sealed class DuplicateDetector
             return roster.IsNamed && entry.Id.Life == 0 && status.Notes?.Of(entry.Id) is { Boot: 0 };
         }
 
-        _outsiders.Add(hello.From.Value);
-        return 2 * _outsiders.Count > roster.Membership.Voters.Count;
+        return 2 * CountOutsider(hello) > roster.Membership.Voters.Count;
+    }
+
+    /// <summary>Records the sender, and returns how many members of its cluster have been recorded.</summary>
+    private int CountOutsider(Hello hello)
+    {
+        var cluster = hello.Roster!.Cluster;
+        if (!_outsidersByCluster.TryGetValue(cluster, out var outsiders))
+        {
+            if (_outsidersByCluster.Count == MaxClusters)
+            {
+                _outsidersByCluster.Clear(); // Running members dial again, and are then counted again.
+            }
+
+            _outsidersByCluster[cluster] = outsiders = [];
+        }
+
+        outsiders.Add(hello.From.Value);
+        return outsiders.Count;
     }
 }

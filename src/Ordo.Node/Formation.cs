@@ -67,6 +67,12 @@ public sealed record Hello(
     /// <summary>Whether the sender knows a leader of its cluster.</summary>
     public bool HasLeader { get; init; }
 
+    /// <summary>A hash of the cluster name in the sender's configuration, or an empty ID if there is none.</summary>
+    public Guid NameHash { get; init; }
+
+    /// <summary>Whether the receiver dialed the sender. The receiver sets this; it is never sent.</summary>
+    public bool IsResponse { get; init; }
+
     /// <summary>Whether the handshake arrived over mutual TLS. The receiver sets this; it is never sent.</summary>
     public bool IsAuthenticated { get; init; }
 }
@@ -134,7 +140,8 @@ public sealed class Formation
     private readonly IReadOnlyList<MemberId> _members;
     private readonly bool _isSecure;
     private readonly Bootstrapper _bootstrapper;
-    private readonly DuplicateDetector _duplicates = new();
+    private readonly Guid _nameHash;
+    private readonly DuplicateDetector _duplicates;
     private bool _listens;
 
     /// <summary>
@@ -157,6 +164,8 @@ public sealed class Formation
         _members = members;
         _isSecure = isSecure;
         _bootstrapper = new Bootstrapper(members, identity, newCluster, name, isSecure);
+        _nameHash = name.Length > 0 ? IdOf(name) : Guid.Empty;
+        _duplicates = new DuplicateDetector(_nameHash);
         _listens = listens;
         Identity = identity;
         if (identity.Roster is { } formed && Differs(formed, members) is { } difference)
@@ -212,6 +221,7 @@ public sealed class Formation
             FoundCluster = FoundCluster,
             IsListening = IsListening,
             HasLeader = Status.HasLeader,
+            NameHash = _nameHash,
         };
 
     /// <summary>Ends the discovery period, in which an empty directory listens for an existing cluster.</summary>

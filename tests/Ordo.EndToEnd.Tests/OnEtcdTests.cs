@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Ordo.Client;
 using Ordo.EndToEnd.Tests.Clusters;
@@ -503,6 +504,23 @@ public sealed class OnEtcdTests
         );
         Assert.False(await cluster.Member(2).IsReadyAsync());
         Assert.Equal(1, (await cluster.Member(1).NextAsync("invoices")).First);
+    }
+
+    [Fact]
+    public async Task A_member_does_not_bootstrap_while_a_peer_accepts_connections_without_responding()
+    {
+        await using var etcd = await EtcdServers.StartAsync();
+        await using var cluster = await ServedCluster.StartAsync(2, prepare: each => etcd.Order(each), started: 0);
+        using var stalledPeer = new TcpListener(IPAddress.Loopback, cluster.Member(2).PeerPort);
+        stalledPeer.Start();
+        cluster.StartMember(1);
+        await Until.TrueAsync("member 1 reports its peer", () =>
+            cluster.ErrorsOf(1).Any(line => line.Contains("member 2 may belong to one", StringComparison.Ordinal))
+        );
+        Assert.False(await cluster.Member(1).IsReadyAsync());
+
+        stalledPeer.Stop();
+        await cluster.ReadyAsync(1);
     }
 
     [Fact]

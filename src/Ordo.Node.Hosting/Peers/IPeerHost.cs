@@ -23,7 +23,7 @@ internal interface IPeerHost
 
     /// <summary>Reports a connection attempt that ended without a handshake.</summary>
     /// <param name="peer">The member that was dialed.</param>
-    /// <param name="isReachable">Whether something answered, for example with a TLS error or another version.</param>
+    /// <param name="isReachable">Whether the TCP connection was accepted, whatever happened afterwards.</param>
     void DialFailed(MemberId peer, bool isReachable);
 
     /// <summary>The connection dialed to a peer is open.</summary>

@@ -68,10 +68,15 @@ internal sealed partial class PeerLink : IAsyncDisposable
         var pause = FirstPause;
         while (!_stop.IsCancellationRequested)
         {
+            var isReachable = false;
             try
             {
                 using var socket = NewSocket();
-                if (await DialAsync(socket) is { } stream)
+                using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+                limit.CancelAfter(DialTimeout);
+                await ConnectAsync(socket, Address, limit.Token);
+                isReachable = true;
+                if (await HandshakeAsync(socket, limit.Token) is { } stream)
                 {
                     pause = FirstPause;
                     await using (stream)
@@ -87,7 +92,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
                 Note(Describe(failure));
                 if (!_stop.IsCancellationRequested)
                 {
-                    _host.DialFailed(_peer, isReachable: failure.InnerException is AuthenticationException);
+                    _host.DialFailed(_peer, isReachable);
                 }
             }
 
@@ -136,14 +141,9 @@ internal sealed partial class PeerLink : IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// Connects and exchanges greetings. Null when the peer or this member has a reason not to go on.
-    /// </summary>
-    private async Task<Stream?> DialAsync(Socket socket)
+    /// <summary>Exchanges handshakes. Returns null if either side rejects the connection.</summary>
+    private async Task<Stream?> HandshakeAsync(Socket socket, CancellationToken cancellation)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        limit.CancelAfter(DialTimeout);
-        await ConnectAsync(socket, Address, limit.Token);
         var inClear = _inClear && !_host.RequiresTls;
         _inClear = false;
         Stream stream = new NetworkStream(socket);
@@ -152,7 +152,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
             stream =
                 inClear || _host.Certificates is not { } certificates
                     ? stream
-                    : await PeerTls.DialAsync(stream, Address.Host, certificates, limit.Token);
+                    : await PeerTls.DialAsync(stream, Address.Host, certificates, cancellation);
         }
         catch (AuthenticationException)
         {
@@ -166,7 +166,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
         var isGreeted = false;
         try
         {
-            isGreeted = await GreetAsync(stream, limit.Token);
+            isGreeted = await GreetAsync(stream, cancellation);
             return isGreeted ? stream : null;
         }
         finally
@@ -180,52 +180,55 @@ internal sealed partial class PeerLink : IAsyncDisposable
 
     private async Task<bool> GreetAsync(Stream stream, CancellationToken stop)
     {
-        var (first, hello, problem) = await GreetAsync(stream, _host.HelloTo(_peer), stop);
+        var (hello, problem) = await GreetAsync(stream, _host.HelloTo(_peer), stop);
         problem ??= hello!.From.Value == _peer.Value ? null : $"member {hello.From} answers there.";
         if (problem is not null)
         {
             Note(problem);
-            _host.DialFailed(_peer, isReachable: first.Length > 0);
+            _host.DialFailed(_peer, isReachable: true);
             return false;
         }
 
-        hello = hello! with { IsAuthenticated = stream is SslStream };
+        hello = hello! with { IsAuthenticated = stream is SslStream, IsResponse = true };
         return _host.Take(hello) is null && hello.From == _peer; // Why not is told there; a later life of the member gets its own connection.
     }
 
     /// <summary>Asks who is there, without taking part in anything.</summary>
-    /// <returns>The greeting, or a sentence that says why there is none.</returns>
+    /// <returns>The handshake or the reason why there is none, and whether the TCP connection was accepted.</returns>
     /// <param name="certificates">Null to ask in clear.</param>
-    public static async Task<(Hello? Hello, string? Problem)> AskAsync(
+    public static async Task<(Hello? Hello, string? Problem, bool IsReachable)> AskAsync(
         DnsEndPoint address,
         Hello hello,
         MemberCertificates? certificates
     )
     {
+        var isReachable = false;
         try
         {
             using var socket = NewSocket();
             using var limit = new CancellationTokenSource(DialTimeout);
             await ConnectAsync(socket, address, limit.Token);
+            isReachable = true;
             await using Stream bare = new NetworkStream(socket);
             await using var stream = certificates is null
                 ? bare
                 : await PeerTls.DialAsync(bare, address.Host, certificates, limit.Token);
-            var (_, answer, problem) = await GreetAsync(stream, hello, limit.Token);
-            return (answer, problem);
+            var (answer, problem) = await GreetAsync(stream, hello, limit.Token);
+            return (answer, problem, isReachable);
         }
         catch (AuthenticationException)
         {
-            return (null, "it speaks no TLS.");
+            return (null, "it speaks no TLS.", isReachable);
         }
         catch (Exception failure) when (failure is SocketException or IOException or OperationCanceledException)
         {
-            return (null, failure is OperationCanceledException ? "nobody answers there." : Describe(failure));
+            var problem = failure is OperationCanceledException ? "nobody answers there." : Describe(failure);
+            return (null, problem, isReachable);
         }
     }
 
-    /// <summary>Exchanges greetings on a connection. Gives the first frame that came, and what it says.</summary>
-    private static async Task<(byte[] First, Hello? Hello, string? Problem)> GreetAsync(
+    /// <summary>Sends a handshake, and returns the response or the reason why there is none.</summary>
+    private static async Task<(Hello? Hello, string? Problem)> GreetAsync(
         Stream stream,
         Hello hello,
         CancellationToken stop
@@ -238,11 +241,9 @@ internal sealed partial class PeerLink : IAsyncDisposable
         var pipe = PipeReader.Create(stream, new StreamPipeReaderOptions(leaveOpen: true));
         var (state, first) = await ReadFirstAsync(pipe, stop);
         await pipe.CompleteAsync();
-        var (answer, problem) =
-            state == FrameRead.Incomplete
-                ? (null, "it closed the connection instead of greeting.")
-                : HelloCodec.Read(first);
-        return (first, answer, problem);
+        return state == FrameRead.Incomplete
+            ? (null, "it closed the connection instead of greeting.")
+            : HelloCodec.Read(first);
     }
 
     private void Reached()

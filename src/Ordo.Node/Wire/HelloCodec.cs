@@ -40,6 +40,7 @@ public static class HelloCodec
         RosterCodec.WriteMark(writer, hello.FoundCluster);
         writer.Bool(hello.IsListening);
         writer.Bool(hello.HasLeader);
+        RosterCodec.WriteMark(writer, hello.NameHash);
         FrameCodec.End(writer, start);
     }
 
@@ -96,6 +97,7 @@ public static class HelloCodec
             FoundCluster = RosterCodec.ReadMark(ref reader),
             IsListening = reader.Bool(),
             HasLeader = reader.Bool(),
+            NameHash = RosterCodec.ReadMark(ref reader),
         };
 
         return kind == HelloKind && reader.IsComplete ? (hello, null) : (null, "The peer's greeting is malformed.");

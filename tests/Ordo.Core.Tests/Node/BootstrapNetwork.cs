@@ -121,7 +121,7 @@ internal sealed class BootstrapNetwork
 
         var request = HelloOf(dialer, peer);
         var rejection = Receive(listener, request);
-        var response = HelloOf(listener, request.From);
+        var response = HelloOf(listener, request.From) with { IsResponse = true };
         if (Receive(dialer, response) is null && rejection is null)
         {
             listener.Notes = listener.Notes.With(request.From, dialer.Formation.Identity.Starts[^1]);

@@ -209,6 +209,33 @@ public sealed class BootstrapTests
         Assert.All(_network.Running.Take(3), machine => Assert.True(_network.Serves(machine)));
     }
 
+    [Theory]
+    [InlineData("", "")]
+    [InlineData("", "orders")]
+    [InlineData("invoices", "orders")]
+    public void An_unrelated_cluster_that_only_responds_does_not_stop_a_newer_one(string olderName, string newerName)
+    {
+        _network.Grow(original: 1, size: 1, olderName);
+        var unrelated = _network.Stop(1);
+        _network.Grow(original: 3, size: 3, newerName);
+
+        _network.Restart(unrelated); // It reuses the address of member 1.
+        _network.Settle();
+        Assert.All(_network.Running, machine => Assert.True(_network.Serves(machine)));
+    }
+
+    [Fact]
+    public void Stale_members_of_different_clusters_do_not_add_up()
+    {
+        _network.Grow(original: 5, size: 5);
+        var ofFirst = _network[4];
+        _network.Grow(original: 5, size: 5);
+        _network.Restart(ofFirst);
+        BootstrapInPartition([1, 2, 3]);
+        _network.Settle();
+        Assert.All(_network.Running.Take(3), machine => Assert.True(_network.Serves(machine)));
+    }
+
     [Fact]
     public void A_misplaced_directory_stops_neither_cluster()
     {

@@ -94,7 +94,13 @@ public sealed class SecondClusterTests : IAsyncDisposable
     public async Task All_members_of_a_duplicate_cluster_stop_when_one_of_them_finds_the_existing_cluster()
     {
         await BootstrapThreeAsync();
-        await SendHandshakeOfOlderClusterAsync(1);
+
+        // A member ignores the handshake while it knows no leader.
+        await Until.TrueAsync("member 1 stops", async () =>
+        {
+            await SendHandshakeOfOlderClusterAsync(1);
+            return HostOf(1).FormationState == FormationState.Duplicate;
+        });
         foreach (var id in new[] { 1, 2, 3 })
         {
             await UntilStateAsync(id, FormationState.Duplicate);

@@ -26,8 +26,9 @@ public sealed class HelloCodecTests
             FoundCluster = Guid.NewGuid(),
             IsListening = true,
             HasLeader = true,
+            NameHash = Guid.NewGuid(),
         };
-        Assert.Equal((hello, null), Sent(hello with { IsAuthenticated = true }));
+        Assert.Equal((hello, null), Sent(hello with { IsAuthenticated = true, IsResponse = true }));
     }
 
     [Fact]

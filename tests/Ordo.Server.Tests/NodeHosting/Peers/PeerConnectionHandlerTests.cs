@@ -177,7 +177,11 @@ public sealed class PeerConnectionHandlerTests : IDisposable
             return null;
         }
 
-        public void DialFailed(MemberId peer, bool isReachable) { }
+        /// <summary>Completes with whether the peer was reachable at the first failed attempt.</summary>
+        public TaskCompletionSource<bool> FirstDialFailure { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public void DialFailed(MemberId peer, bool isReachable) => FirstDialFailure.TrySetResult(isReachable);
 
         public void LinkUp(MemberId peer) { }
 

@@ -29,5 +29,30 @@ public sealed class PeerLinkTests : IDisposable
         using var accepted = await _listener.AcceptAsync(cancellation).AsTask().WaitAsync(Until.Limit, cancellation);
     }
 
+    [Theory]
+    [InlineData("refuses", false)]
+    [InlineData("closes", true)]
+    [InlineData("stalls", true)]
+    public async Task A_peer_is_reachable_if_it_accepts_the_connection(string behavior, bool isReachable)
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var address = new DnsEndPoint("127.0.0.1", ((IPEndPoint)_listener.LocalEndPoint!).Port);
+        if (behavior != "refuses")
+        {
+            _listener.Listen();
+        }
+
+        var asking = PeerLink.AskAsync(address, _host.HelloTo(MemberId.None), certificates: null);
+        await using var link = new PeerLink(Peer, [address], _host, NullLogger.Instance, TimeProvider.System);
+        while (behavior == "closes" && !(asking.IsCompleted && _host.FirstDialFailure.Task.IsCompleted))
+        {
+            (await _listener.AcceptAsync(cancellation)).Dispose();
+        }
+
+        Assert.Equal(isReachable, await _host.FirstDialFailure.Task.WaitAsync(Until.Limit, cancellation));
+        Assert.Equal(isReachable, (await asking).IsReachable);
+    }
+
     public void Dispose() => _listener.Dispose();
 }
