@@ -133,7 +133,8 @@ public static class RestoredCluster
         status switch
         {
             CommandStatus.NotFound =>
-                $"The backup has no sequence '{release.Name}'. Restore without it, create it with its format, and then run 'ordo seq release'.",
+                $"The backup has no sequence '{release.Name}'. Restore without it, create it with the "
+                    + "settings that it had, and then state its last number with 'ordo seq release'.",
             CommandStatus.NoRegister => $"'{release.Name}' has no format in the backup. State its last ID instead.",
             CommandStatus.NoNumber =>
                 $"A number does not match the format that '{release.Name}' has in the backup. State the last number as it is printed. "

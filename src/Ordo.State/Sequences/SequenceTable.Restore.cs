@@ -150,9 +150,14 @@ public sealed partial class SequenceTable
         }
 
         // A removal in the backup stays in force, unless the last ID proves that the sequence was created again.
-        var wasRemoved = _removed.TryFind(name, out var removed);
-        var wasCreated = release.Above > 0 && (!wasRemoved || release.Above >= removed.NextId);
-        if (wasCreated)
+        // Without a sequence there is nowhere to record the ID, so the name must stay fenced.
+        if (release.Above > 0 && _removed.TryFind(name, out var removed) && release.Above < removed.NextId)
+        {
+            var agreesWithBackup = release.Above == removed.NextId - 1;
+            return agreesWithBackup ? CommandStatus.Ok : CommandStatus.NotFound;
+        }
+
+        if (release.Above > 0)
         {
             if (CheckQuota(name.Length, now) is not null)
             {

@@ -99,6 +99,16 @@ public sealed partial class SequenceTable : IStateFeature
     {
         refusal = default;
         if (
+            sequence is null
+            && createIfMissing
+            && _removed.Count > 0
+            && _removed.TryFind(Encoding.ASCII.GetString(name), out var removed)
+        )
+        {
+            // This precedes the fence, because a removed sequence must be created before its last ID can be stated.
+            refusal = CommandResult.Of(CommandStatus.Removed) with { First = removed.NextId };
+        }
+        else if (
             !Fences.IsEmpty
             && Fences.Find(sequence?.Row.Name ?? Encoding.ASCII.GetString(name)) is { IsActive: true } fence
         )
@@ -112,14 +122,6 @@ public sealed partial class SequenceTable : IStateFeature
         else if (sequence is null && !createIfMissing)
         {
             refusal = CommandResult.Of(CommandStatus.NotFound);
-        }
-        else if (
-            sequence is null
-            && _removed.Count > 0
-            && _removed.TryFind(Encoding.ASCII.GetString(name), out var removed)
-        )
-        {
-            refusal = CommandResult.Of(CommandStatus.Removed) with { First = removed.NextId };
         }
 
         return refusal.Status == CommandStatus.None;

@@ -154,6 +154,21 @@ public sealed class FenceTests
         Assert.Equal("INV-2026-10", Issue(October));
     }
 
+    [Theory]
+    [InlineData(5, CommandStatus.NotFound)]
+    [InlineData(10, CommandStatus.Ok)]
+    public void A_removed_name_stays_fenced_until_its_last_ID_can_be_recorded(long last, CommandStatus status)
+    {
+        Apply(new RemoveSequenceCommand("ids"));
+        Restore();
+        Assert.Equal(status, Apply(new ReleaseCommand("ids", Above: last)));
+        Apply(new CreateSequenceCommand("ids"));
+        Assert.Equal(Fenced, Next("ids"));
+
+        Apply(new ReleaseCommand("ids", Above: last));
+        Assert.Equal($"{last + 1}", Next("ids"));
+    }
+
     [Fact]
     public void A_format_change_after_the_backup_is_repeated_before_its_numbers_are_stated()
     {
