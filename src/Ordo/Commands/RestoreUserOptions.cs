@@ -12,6 +12,9 @@ internal sealed class RestoreUserOptions
     /// <summary>The user that replaces all others. A cluster without any user would be open to everyone.</summary>
     public const string NewAdmin = "restore-admin";
 
+    /// <summary>The admin while an earlier <see cref="NewAdmin"/> is replaced. It has no token.</summary>
+    private const string InterimAdmin = "restore-interim-admin";
+
     private const int TokenLength = 40;
 
     private readonly Option<string[]> _drop = new("--drop-user")
@@ -68,16 +71,27 @@ internal sealed class RestoreUserOptions
             // An admin must exist at every step, so one is dropped only after the new one was added. The others go
             // first, which frees capacity.
             var digest = SHA256.HashData(Encoding.UTF8.GetBytes(NewAdminToken));
-            var lastAdmin = users.FirstOrDefault(user => user.IsAdmin)?.Name ?? NewAdmin;
+            var lastAdmin = users.FirstOrDefault(user => user.IsAdmin)?.Name;
             var commands = users.Select(user => user.Name).Where(name => name != lastAdmin).Select(Drop).ToList();
-            commands.Add(new SetAccessCommand(NewAdmin, digest, [new AccessRule(Right.Admin, "")]));
-            if (lastAdmin != NewAdmin)
+            if (lastAdmin == NewAdmin)
+            {
+                // The user from an earlier restore is dropped, too. An update would leave its certificates valid.
+                commands.Add(AddAdmin(InterimAdmin, digest: default));
+                commands.Add(Drop(NewAdmin));
+                lastAdmin = InterimAdmin;
+            }
+
+            commands.Add(AddAdmin(NewAdmin, digest));
+            if (lastAdmin is not null)
             {
                 commands.Add(Drop(lastAdmin));
             }
 
             return commands;
         }
+
+        private static SetAccessCommand AddAdmin(string name, ReadOnlyMemory<byte> digest) =>
+            new(name, digest, [new AccessRule(Right.Admin, "")]);
 
         private static SetAccessCommand Drop(string name) => new(name, Digest: default, Rules: []);
     }
