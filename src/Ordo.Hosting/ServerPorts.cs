@@ -81,6 +81,9 @@ public sealed class ServerPorts : IAsyncDisposable
     /// <summary>The DNS name by which clients reach the ports, if it is not the name of this machine.</summary>
     public string? HostName { get; init; }
 
+    /// <summary>Reads an environment variable. The default reads those of this process.</summary>
+    public Func<string, string?> GetVariable { get; init; } = Environment.GetEnvironmentVariable;
+
     /// <summary>Returns whether an origin is a server of the same system, whose pages may call this one.</summary>
     public Func<Uri, bool> IsPeerOrigin { get; init; } = _ => false;
 
@@ -200,6 +203,7 @@ public sealed class ServerPorts : IAsyncDisposable
         _builder.WebHost.ConfigureKestrel(kestrel => limit(kestrel.Limits));
 
     /// <exception cref="PortException">A port is taken, or is none of this machine.</exception>
+    /// <exception cref="CommandException">The allowed hosts or origins contain an invalid entry.</exception>
     public async Task StartAsync(CancellationToken cancellation = default)
     {
         _app = _builder.Build();
@@ -239,11 +243,19 @@ public sealed class ServerPorts : IAsyncDisposable
 
     private void UseBrowserPolicy(WebApplication app)
     {
-        var hosts = BrowserPolicy.SplitList(Environment.GetEnvironmentVariable(AllowedHostsVariable));
-        var origins = BrowserPolicy.SplitList(Environment.GetEnvironmentVariable(AllowedOriginsVariable));
+        var hosts = ParseList(
+            AllowedHostsVariable,
+            BrowserPolicy.IsHostEntry,
+            "host names without a port, such as ordo.example.com or *.example.com"
+        );
+        var origins = ParseList(
+            AllowedOriginsVariable,
+            BrowserPolicy.IsOriginEntry,
+            "origins without a path or a default port, such as https://app.example.com"
+        );
         var policy = new BrowserPolicy(
-            (HostName is null ? hosts : [HostName, .. hosts]).Where(BrowserPolicy.IsHostEntry),
-            origins.Where(BrowserPolicy.IsOriginEntry),
+            HostName is not null && BrowserPolicy.IsHostEntry(HostName) ? [HostName, .. hosts] : hosts,
+            origins,
             $"the server's environment variable {AllowedHostsVariable}",
             $"the server's environment variable {AllowedOriginsVariable}"
         );
@@ -254,6 +266,20 @@ public sealed class ServerPorts : IAsyncDisposable
                     : next(context)
         );
         policy.UseCors(app);
+    }
+
+    private string[] ParseList(string variable, Func<string, bool> isValid, string expected)
+    {
+        var entries = BrowserPolicy.SplitList(GetVariable(variable));
+        if (Array.Find(entries, entry => !isValid(entry)) is { } invalid)
+        {
+            throw new CommandException(
+                $"Invalid entry '{invalid}' in {variable}. Use {expected}.",
+                CommandException.Usage
+            );
+        }
+
+        return entries;
     }
 
     private BrowserRejection? Check(BrowserPolicy policy, HttpRequest request)

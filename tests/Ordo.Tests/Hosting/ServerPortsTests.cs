@@ -65,6 +65,19 @@ public sealed class ServerPortsTests
         Assert.Equal(status == 200, await response.Content.ReadAsStringAsync(Token) == "served");
     }
 
+    [Theory]
+    [InlineData("ORDO_HTTP__ALLOWEDHOSTS", "node.example:8080")]
+    [InlineData("ORDO_HTTP__ALLOWEDORIGINS", "https://app.example/")]
+    public async Task An_invalid_host_or_origin_fails_the_start(string variable, string entry)
+    {
+        await using var ports = new ServerPorts { GetVariable = name => name == variable ? $"*,{entry}" : null };
+        ports.ListenWeb(At(FreePorts.Tcp()));
+
+        var failure = await Assert.ThrowsAsync<CommandLine.CommandException>(() => ports.StartAsync(Token));
+
+        Assert.Contains($"'{entry}' in {variable}", failure.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_port_that_is_taken_is_named_in_one_line()
     {
