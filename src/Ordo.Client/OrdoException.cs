@@ -72,11 +72,18 @@ public enum OrdoRefusal
 
     /// <summary>The sequence has given no such number.</summary>
     NoNumber = 15,
+}
 
-    /// <summary>
-    /// A replica's command was already submitted with this idempotency key, and its result is no longer available.
-    /// </summary>
-    ResultExpired = 16,
+/// <summary>
+/// A replica's command is in its topic and has been applied, unless it was skipped, but its result is not available.
+/// </summary>
+/// <remarks>Do not submit the command with another key, which would apply it twice. Read the state instead.</remarks>
+/// <param name="offset">See <see cref="Offset"/>.</param>
+/// <param name="message">What happened, and what to do.</param>
+public sealed class OrdoResultExpiredException(long offset, string message) : OrdoException(message)
+{
+    /// <summary>The offset of the command.</summary>
+    public long Offset { get; } = offset;
 }
 
 /// <summary>

@@ -29,15 +29,18 @@ internal sealed class CheckpointFormat<TState>
 
     /// <summary>Creates a checkpoint, and verifies that decoding it restores an equal state.</summary>
     /// <exception cref="NotSupportedException">The state cannot be saved, or it would not be restored.</exception>
-    public byte[] Encode(TState state, IEnumerable<StoredResult> results)
+    public byte[] Encode(TState state, IEnumerable<StoredResult> results) => Combine(EncodeState(state), results);
+
+    /// <summary>Creates a checkpoint from the output of <see cref="EncodeState"/>.</summary>
+    public static byte[] Combine(byte[] state, IEnumerable<StoredResult> results) =>
+        [.. JsonSerializer.SerializeToUtf8Bytes(results), Separator, .. state];
+
+    /// <summary>Serializes a state, and verifies that a checkpoint with these bytes restores an equal state.</summary>
+    /// <exception cref="NotSupportedException">The state cannot be saved, or it would not be restored.</exception>
+    public byte[] EncodeState(TState state)
     {
-        byte[] checkpoint =
-        [
-            .. JsonSerializer.SerializeToUtf8Bytes(results),
-            Separator,
-            .. _serializer.Serialize(state),
-        ];
-        if (FieldComparer.FindStateDifference(state, Decode(checkpoint).State) is { } difference)
+        var data = _serializer.Serialize(state);
+        if (FieldComparer.FindStateDifference(state, Decode(Combine(data, [])).State) is { } difference)
         {
             throw new NotSupportedException(
                 $"A checkpoint would lose state: after restoring it, {difference}. Make the serializer restore this "
@@ -45,7 +48,7 @@ internal sealed class CheckpointFormat<TState>
             );
         }
 
-        return checkpoint;
+        return data;
     }
 
     /// <exception cref="NotSupportedException">This version of the application cannot read the checkpoint.</exception>

@@ -72,7 +72,7 @@ internal sealed partial class CheckpointPlan(ITopic topic, ReplicaOptions option
             }
 
             var state = encode();
-            await topic.CheckpointAsync(new TopicPlace(offset, last.Topic), state, cancellation).ConfigureAwait(false);
+            await topic.CheckpointAsync(last, state, cancellation).ConfigureAwait(false);
             _failure = null;
             Begin(offset, state.Length);
         }
@@ -80,7 +80,7 @@ internal sealed partial class CheckpointPlan(ITopic topic, ReplicaOptions option
         catch (Exception failure) when (!cancellation.IsCancellationRequested)
 #pragma warning restore CA1031
         {
-            if (failure is OrdoException)
+            if (IsTransient(failure))
             {
                 LogNotSaved(options.Log, topic.Name, failure.Message);
             }
@@ -94,6 +94,18 @@ internal sealed partial class CheckpointPlan(ITopic topic, ReplicaOptions option
             _dueAt = isUnderTest ? offset + 1 : offset + (options.CheckpointEvery / 10) + 1;
         }
     }
+
+    /// <summary>Whether a later attempt can succeed without anyone's help.</summary>
+    private static bool IsTransient(Exception failure) =>
+        failure switch
+        {
+            // Another replica was faster, or the topic was removed and this replica is about to start over.
+            OrdoRefusedException rejection => rejection.Refusal
+                is OrdoRefusal.CheckpointOld
+                    or OrdoRefusal.NoMessage
+                    or OrdoRefusal.UnknownTopic,
+            _ => failure is OrdoException,
+        };
 
     /// <summary>Replicas take turns by chance: the first one whose turn it is saves for all.</summary>
     private void Begin(long offset, long stateBytes)

@@ -57,8 +57,12 @@ public interface IReplica<out TState> : IAsyncDisposable
     /// <returns>What <see cref="IReplicated{TCommand, TResult}.Apply"/> returned for the command.</returns>
     /// <exception cref="ArgumentException">The key is invalid, or the command's JSON would lose data.</exception>
     /// <exception cref="OrdoRefusedException">
-    /// The call was rejected and changed nothing. For example, the replica is stuck, the key was used for another
-    /// command, or the original result is no longer stored (see <see cref="ReplicaOptions.MaxStoredResults"/>).
+    /// The call was rejected and changed nothing. For example, the replica is stuck, or the key was used for another
+    /// command.
+    /// </exception>
+    /// <exception cref="OrdoResultExpiredException">
+    /// The command was applied or skipped, but its result is not stored (see
+    /// <see cref="ReplicaOptions.MaxStoredResults"/>).
     /// </exception>
     /// <exception cref="OrdoNotDoneException">The call changed nothing, and it is safe to retry.</exception>
     /// <exception cref="OrdoUnknownException">

@@ -210,6 +210,31 @@ internal sealed partial class Replica<TState>(
     {
         ThrowIfCannotSubmit();
         var keyHash = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(key)), 0, 8);
+        lock (_lock)
+        {
+            _results.Pin(keyHash); // Otherwise, concurrent commands could evict the result before it is looked up.
+        }
+
+        try
+        {
+            return await PublishWithKeyAsync(json, key, keyHash, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            lock (_lock)
+            {
+                _results.Unpin(keyHash);
+            }
+        }
+    }
+
+    private async Task<object?> PublishWithKeyAsync(
+        byte[] json,
+        string key,
+        string keyHash,
+        CancellationToken cancellationToken
+    )
+    {
         var offset = await topic.PublishAsync(json, KeyedType + keyHash, key, cancellationToken).ConfigureAwait(false);
         Exception? failure = null;
         try
@@ -237,10 +262,10 @@ internal sealed partial class Replica<TState>(
             );
         }
 
-        throw new OrdoRefusedException(
-            OrdoRefusal.ResultExpired,
-            $"The command with the key '{key}' already has offset {offset} and is not applied again. Its result is no "
-                + "longer stored, or the command was skipped. Read the state instead."
+        throw new OrdoResultExpiredException(
+            offset,
+            $"The command with the key '{key}' has offset {offset} and was applied or skipped, but its result is not "
+                + "stored. Do not submit it with another key. Read the state instead."
         );
     }
 
@@ -399,13 +424,14 @@ internal sealed partial class Replica<TState>(
         await foreach (var message in topic.ReadAsync(_next, stop).ConfigureAwait(false))
         {
             var isDue = _checkpoints.IsDue(message);
+            byte[]? verifiedState = null;
             if (message.Skipped)
             {
                 Pass(message);
             }
             else if (
                 message.Offset == _standsStill?.At.Next
-                || !TryApply(message, verifies: isDue && IsUnderTest(topic))
+                || !TryApply(message, verifies: isDue && IsUnderTest(topic), out verifiedState)
             )
             {
                 return;
@@ -414,14 +440,16 @@ internal sealed partial class Replica<TState>(
             Tell();
             if (isDue)
             {
-                await _checkpoints.SaveAsync(message, Save, stop).ConfigureAwait(false);
+                await _checkpoints.SaveAsync(message, () => Save(verifiedState), stop).ConfigureAwait(false);
             }
         }
     }
 
     /// <param name="verifies">Whether a state that cannot be saved fails the command, so that a test notices.</param>
-    private bool TryApply(TopicMessage message, bool verifies)
+    /// <param name="verifiedState">The serialized state if it was verified, so that a checkpoint can reuse it.</param>
+    private bool TryApply(TopicMessage message, bool verifies, out byte[]? verifiedState)
     {
+        verifiedState = null;
         object? result;
         Volatile.Write(ref _applyingSinceMs, Environment.TickCount64);
         try
@@ -434,7 +462,7 @@ internal sealed partial class Replica<TState>(
                 result = _commands.Apply(state, command);
                 if (verifies)
                 {
-                    _format.Encode(state, []);
+                    verifiedState = _format.EncodeState(state);
                 }
 
                 if (message.Type.StartsWith(KeyedType, StringComparison.Ordinal))
@@ -496,7 +524,10 @@ internal sealed partial class Replica<TState>(
     }
 
     /// <summary>Needs no lock, because only the loop that calls it changes the state.</summary>
-    private byte[] Save() => _format.Encode(_state!, _results.All);
+    private byte[] Save(byte[]? verifiedState) =>
+        verifiedState is null
+            ? _format.Encode(_state!, _results.All)
+            : CheckpointFormat<TState>.Combine(verifiedState, _results.All);
 
     /// <summary>Completes when the message at a place is applied.</summary>
     private Task ReachedAsync(TopicPlace place)

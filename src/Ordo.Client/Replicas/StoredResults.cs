@@ -8,7 +8,7 @@ namespace Ordo.Client;
 /// <param name="Data">The serialized result, or null if it cannot be serialized.</param>
 internal sealed record StoredResult(long Offset, string KeyHash, byte[]? Data)
 {
-    /// <summary>A result that cannot be serialized. Only replicas that applied the command have it.</summary>
+    /// <summary>The original result, in case it cannot be copied. Only replicas that applied it have it.</summary>
     [JsonIgnore]
     public object? Unserialized { get; init; }
 }
@@ -26,6 +26,7 @@ internal sealed class StoredResults(Func<FieldSerializer> createSerializer, int 
     private readonly Lazy<FieldSerializer> _serializer = new(createSerializer);
     private readonly Queue<StoredResult> _oldestFirst = new();
     private readonly Dictionary<long, StoredResult> _byOffset = [];
+    private readonly Dictionary<string, (int Calls, StoredResult? Result)> _pins = [];
     private long _bytes;
 
     public IEnumerable<StoredResult> All => _oldestFirst;
@@ -41,34 +42,75 @@ internal sealed class StoredResults(Func<FieldSerializer> createSerializer, int 
         }
     }
 
+    /// <summary>Keeps the next result for a key until <see cref="Unpin"/>, even if it is evicted.</summary>
+    public void Pin(string keyHash)
+    {
+        var (calls, result) = _pins.GetValueOrDefault(keyHash);
+        _pins[keyHash] = (calls + 1, result);
+    }
+
+    public void Unpin(string keyHash)
+    {
+        _pins.Remove(keyHash, out var pin);
+        if (pin.Calls > 1)
+        {
+            _pins[keyHash] = (pin.Calls - 1, pin.Result);
+        }
+    }
+
+    /// <summary>
+    /// Records a result. A result that cannot be serialized must not fail a command that was applied.
+    /// </summary>
     public void Add(long offset, string keyHash, object? result)
     {
+        StoredResult stored;
         try
         {
-            Add(new StoredResult(offset, keyHash, _serializer.Value.Serialize(result)));
+            stored = new StoredResult(offset, keyHash, _serializer.Value.Serialize(result));
         }
-        catch (NotSupportedException)
+        catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            Add(new StoredResult(offset, keyHash, Data: null) { Unserialized = result });
+            stored = new StoredResult(offset, keyHash, Data: null) { Unserialized = result };
+        }
+
+        Add(stored);
+        if (_pins.TryGetValue(keyHash, out var pin))
+        {
+            _pins[keyHash] = (pin.Calls, stored with { Unserialized = result });
         }
     }
 
     public bool TryGet(long offset, string keyHash, out object? result)
     {
-        result = null;
-        if (!_byOffset.TryGetValue(offset, out var stored) || stored.KeyHash != keyHash)
+        var pinned = _pins.GetValueOrDefault(keyHash).Result;
+        var isPinned = pinned?.Offset == offset;
+        var stored = isPinned ? pinned : _byOffset.GetValueOrDefault(offset);
+        if (stored is null || stored.KeyHash != keyHash)
         {
+            result = null;
             return false;
         }
 
+        if (stored.Data is not null && TryDeserialize(stored.Data, out result))
+        {
+            return true;
+        }
+
+        result = stored.Unserialized;
+        return isPinned || result is not null;
+    }
+
+    private bool TryDeserialize(byte[] data, out object? result)
+    {
         try
         {
-            result = stored.Data is null ? stored.Unserialized : _serializer.Value.Deserialize(stored.Data);
-            return stored.Data is not null || result is not null;
+            result = _serializer.Value.Deserialize(data);
+            return true;
         }
-        catch (System.Text.Json.JsonException)
+        catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            return false; // Another version of the application stored it.
+            result = null; // For example, another version of the application stored it.
+            return false;
         }
     }
 

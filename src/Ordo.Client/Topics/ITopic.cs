@@ -107,24 +107,26 @@ public interface ITopic
     /// <summary>
     /// Lets replicas go on behind a message that they cannot apply. If one has applied it, they differ from then on.
     /// </summary>
-    /// <param name="message">Its offset.</param>
+    /// <param name="offset">The offset of the message.</param>
+    /// <param name="topicId">The ID of the topic that the offset belongs to, or 0 for any topic of this name.</param>
+    /// <param name="cancellationToken">Ends the wait. The message may still be skipped.</param>
     /// <exception cref="OrdoRefusedException">There is no such message.</exception>
     /// <exception cref="OrdoNotDoneException">It was not skipped.</exception>
     /// <exception cref="OrdoUnknownException">It may have been skipped; asking again is safe.</exception>
-    Task SkipAsync(TopicPlace message, CancellationToken cancellationToken = default);
+    Task SkipAsync(long offset, ulong topicId, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Saves a state that stands for all messages up to an offset. The last two stay, and the messages between.
     /// </summary>
-    /// <param name="last">
-    /// The offset of the last message that the state covers, which must not be below that of the newest checkpoint.
-    /// Include the topic's ID, so that the state is rejected if the topic was recreated or restored.
+    /// <param name="checkpoint">
+    /// The state, of at most 64 MiB, and the offset of the last message that it covers. The offset must not be below
+    /// that of the newest checkpoint. The topic's ID gets the state rejected if the topic was recreated or restored.
     /// </param>
-    /// <param name="state">At most 64 MiB.</param>
+    /// <param name="cancellationToken">Ends the wait. The checkpoint may still be saved.</param>
     /// <exception cref="OrdoRefusedException">There is a newer one, no such message, or no room.</exception>
     /// <exception cref="OrdoNotDoneException">It was not saved.</exception>
     /// <exception cref="OrdoUnknownException">It may have been saved; asking again is safe.</exception>
-    Task CheckpointAsync(TopicPlace last, ReadOnlyMemory<byte> state, CancellationToken cancellationToken = default);
+    Task CheckpointAsync(TopicCheckpoint checkpoint, CancellationToken cancellationToken = default);
 
     /// <summary>The newest checkpoint; null when there is none.</summary>
     /// <exception cref="OrdoNotDoneException">No member answered in time.</exception>
@@ -209,7 +211,7 @@ public sealed record TopicInfo(
 );
 
 /// <summary>A state that stands for all messages up to an offset.</summary>
-/// <param name="Offset">The offset.</param>
+/// <param name="Offset">The offset of the last message that the state covers.</param>
 /// <param name="State">What was saved.</param>
 /// <param name="Topic">The id of the topic.</param>
 public sealed record TopicCheckpoint(long Offset, ReadOnlyMemory<byte> State, ulong Topic)

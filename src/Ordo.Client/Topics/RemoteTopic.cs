@@ -139,29 +139,27 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         );
     }
 
-    public Task SkipAsync(TopicPlace message, CancellationToken cancellationToken = default)
+    public Task SkipAsync(long offset, ulong topicId, CancellationToken cancellationToken = default)
     {
-        Limits.CheckOffset(message.Next, least: 1);
+        Limits.CheckOffset(offset, least: 1);
         return client.Writes.DoAsync(
             static (member, request, options) => member.Topics.SkipAsync(request, options),
             new SkipRequest
             {
                 Topic = name,
-                Offset = message.Next,
-                TopicId = message.Topic,
+                Offset = offset,
+                TopicId = topicId,
             },
             static (request, session) => request.Session = session,
             cancellationToken
         );
     }
 
-    public async Task CheckpointAsync(
-        TopicPlace last,
-        ReadOnlyMemory<byte> state,
-        CancellationToken cancellationToken = default
-    )
+    public async Task CheckpointAsync(TopicCheckpoint checkpoint, CancellationToken cancellationToken = default)
     {
-        Limits.CheckOffset(last.Next, least: 1);
+        ArgumentNullException.ThrowIfNull(checkpoint);
+        var (offset, state, topicId) = checkpoint;
+        Limits.CheckOffset(offset, least: 1);
         Limits.CheckState(state);
         var upload = (ulong)Random.Shared.NextInt64();
         var part = 0u;
@@ -187,8 +185,8 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
                     Topic = name,
                     Upload = upload,
                     Part = part,
-                    Offset = last.Next,
-                    TopicId = last.Topic,
+                    Offset = offset,
+                    TopicId = topicId,
                 },
                 cancellationToken
             )

@@ -6,6 +6,35 @@ namespace Ordo.Client;
 /// <summary>Shorter ways to publish and to read.</summary>
 public static class TopicExtensions
 {
+    /// <summary>Saves a state that covers all messages up to and including <paramref name="last"/>.</summary>
+    /// <param name="topic">The topic that the message was read from.</param>
+    /// <param name="last">The last message that was applied to the state.</param>
+    /// <param name="state">The state, of at most 64 MiB.</param>
+    /// <param name="cancellationToken">Ends the wait. The checkpoint may still be saved.</param>
+    /// <inheritdoc cref="ITopic.CheckpointAsync" path="/exception"/>
+    public static Task CheckpointAsync(
+        this ITopic topic,
+        TopicMessage last,
+        ReadOnlyMemory<byte> state,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(topic);
+        ArgumentNullException.ThrowIfNull(last);
+        return topic.CheckpointAsync(new TopicCheckpoint(last.Offset, state, last.Topic), cancellationToken);
+    }
+
+    /// <summary>Makes replicas skip the message at an offset, in whichever topic has the name now.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="offset">The offset of the message.</param>
+    /// <param name="cancellationToken">Ends the wait. The message may still be skipped.</param>
+    /// <inheritdoc cref="ITopic.SkipAsync" path="/exception"/>
+    public static Task SkipAsync(this ITopic topic, long offset, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(topic);
+        return topic.SkipAsync(offset, topicId: 0, cancellationToken);
+    }
+
     /// <summary>How often the place of a reader is kept while messages come all the time.</summary>
     private static readonly TimeSpan ConfirmInterval = TimeSpan.FromSeconds(1);
 

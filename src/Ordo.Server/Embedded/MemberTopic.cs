@@ -105,23 +105,17 @@ internal sealed class MemberTopic(MemberCalls calls, string name, bool mustExist
         );
     }
 
-    public Task SkipAsync(TopicPlace message, CancellationToken cancellationToken = default)
+    public Task SkipAsync(long offset, ulong topicId, CancellationToken cancellationToken = default)
     {
-        Limits.CheckOffset(message.Next, least: 1);
-        return calls.ChangeAsync(
-            new SkipMessageCommand(name, message.Next, message.Topic),
-            repeatable: true,
-            cancellationToken
-        );
+        Limits.CheckOffset(offset, least: 1);
+        return calls.ChangeAsync(new SkipMessageCommand(name, offset, topicId), repeatable: true, cancellationToken);
     }
 
-    public async Task CheckpointAsync(
-        TopicPlace last,
-        ReadOnlyMemory<byte> state,
-        CancellationToken cancellationToken = default
-    )
+    public async Task CheckpointAsync(TopicCheckpoint checkpoint, CancellationToken cancellationToken = default)
     {
-        Limits.CheckOffset(last.Next, least: 1);
+        ArgumentNullException.ThrowIfNull(checkpoint);
+        var (offset, state, topicId) = checkpoint;
+        Limits.CheckOffset(offset, least: 1);
         Limits.CheckState(state);
         var upload = (ulong)Random.Shared.NextInt64();
         var part = 0;
@@ -136,7 +130,7 @@ internal sealed class MemberTopic(MemberCalls calls, string name, bool mustExist
         }
 
         await calls.ChangeAsync(
-            new SealCheckpointCommand(name, upload, part, last.Next, last.Topic),
+            new SealCheckpointCommand(name, upload, part, offset, topicId),
             repeatable: false,
             cancellationToken
         );

@@ -157,12 +157,23 @@ public sealed class CheckpointFormatTests
     [InlineData("""{"Value":1}""", "Value cannot be restored")]
     [InlineData("""{"Value":{"$type":"System.IO.FileStream"}}""", "not allowed")]
     [InlineData("""{"Value":{"$type":"Xunit.FactAttribute, xunit.v3.core"}}""", "unknown")]
+    [InlineData("""{"Value":{"$type":"System.Int64[]","$arguments":[100000000],"$items":[]}}""", "length")]
+    [InlineData("""{"Value":{"$type":"System.Int64[,]","$arguments":[65536,65536],"$items":[]}}""", "length")]
     public void A_checkpoint_that_does_not_fit_the_type_is_rejected(string json, string reason) =>
         Assert.Contains(
             reason,
             Assert.Throws<NotSupportedException>(() => Decode<Box<object>>(json)).Message,
             StringComparison.Ordinal
         );
+
+    [Theory]
+    [InlineData(100)]
+    [InlineData(100_000)]
+    public void A_deeply_nested_type_name_is_not_resolved(int depth)
+    {
+        var name = "System.Int32" + string.Concat(Enumerable.Repeat("[]", depth));
+        A_checkpoint_that_does_not_fit_the_type_is_rejected($$$"""{"Value":{"$type":"{{{name}}}"}}""", "unknown");
+    }
 
     [Fact]
     public void Types_that_cannot_be_saved_are_rejected_at_start()

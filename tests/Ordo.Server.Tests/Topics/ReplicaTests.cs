@@ -138,8 +138,22 @@ public sealed class ReplicaTests(Clients clients) : IClassFixture<Clients>
 
         await late.SubmitAsync(1, "b", Cancellation);
         await late.SubmitAsync(1, "c", Cancellation);
-        var expired = await Assert.ThrowsAsync<OrdoRefusedException>(() => late.SubmitAsync(7, "a", Cancellation));
-        Assert.Equal((OrdoRefusal.ResultExpired, 29), (expired.Refusal, late.Read(state => state.Sum)));
+        var expired = await Assert.ThrowsAsync<OrdoResultExpiredException>(() =>
+            late.SubmitAsync(7, "a", Cancellation)
+        );
+        Assert.Equal((1, 29), (expired.Offset, late.Read(state => state.Sum)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_first_submission_gets_its_result_although_concurrent_commands_evict_it(bool remote)
+    {
+        var topic = clients.Of(remote).Topic($"evicted-{remote}");
+        await using var tally = await topic.JoinAsync<Tally>(new ReplicaOptions { MaxStoredResults = 1 }, Cancellation);
+        var keys = Enumerable.Range(1, 50).ToList();
+        var sums = await Task.WhenAll(keys.Select(key => tally.SubmitAsync(1, $"{key}", Cancellation)));
+        Assert.Equal(keys, sums.Order());
     }
 
     [Theory]

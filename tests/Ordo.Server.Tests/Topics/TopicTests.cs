@@ -137,21 +137,26 @@ public sealed class TopicTests(Clients clients) : IClassFixture<Clients>
         await topic.PublishAsync([new("1"u8.ToArray()), new("2"u8.ToArray())], cancellationToken: Cancellation);
         var state = new byte[1_300_000];
         new Random(1).NextBytes(state);
-        await topic.CheckpointAsync(1, new byte[] { 7 }, Cancellation);
-        await topic.CheckpointAsync(2, state, Cancellation);
+        await topic.CheckpointAsync(new TopicCheckpoint(1, new byte[] { 7 }, Topic: 0), Cancellation);
+        var last = await topic.ReadAsync(2, Cancellation).FirstAsync(Cancellation);
+        await topic.CheckpointAsync(last, state, Cancellation);
         var found = await topic.GetCheckpointAsync(Cancellation);
         Assert.Equal((2, 3), (found!.Offset, found.Next.Next));
         Assert.True(state.AsSpan().SequenceEqual(found.State.Span));
         Assert.Equal(
             OrdoRefusal.CheckpointOld,
             (
-                await Assert.ThrowsAsync<OrdoRefusedException>(() => topic.CheckpointAsync(1, state, Cancellation))
+                await Assert.ThrowsAsync<OrdoRefusedException>(() =>
+                    topic.CheckpointAsync(found with { Offset = 1 }, Cancellation)
+                )
             ).Refusal
         );
         Assert.Equal(
             OrdoRefusal.NoMessage,
             (
-                await Assert.ThrowsAsync<OrdoRefusedException>(() => topic.CheckpointAsync(3, state, Cancellation))
+                await Assert.ThrowsAsync<OrdoRefusedException>(() =>
+                    topic.CheckpointAsync(found with { Offset = 3 }, Cancellation)
+                )
             ).Refusal
         );
     }
@@ -227,7 +232,7 @@ public sealed class TopicTests(Clients clients) : IClassFixture<Clients>
         await topic.RemoveAsync(Cancellation);
         await topic.PublishAsync("new", cancellationToken: Cancellation);
         await Assert.ThrowsAsync<OrdoRefusedException>(() =>
-            topic.CheckpointAsync(new TopicPlace(1, removed.Id), new byte[1], Cancellation)
+            topic.CheckpointAsync(new TopicCheckpoint(1, new byte[1], removed.Id), Cancellation)
         );
         Assert.Null(await topic.GetCheckpointAsync(Cancellation));
     }

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Numerics;
 using System.Reflection;
 
 namespace Ordo.Client;
@@ -22,6 +23,9 @@ internal sealed record CollectionShape
 
     /// <summary>Gets the items in the order in which <see cref="Fill"/> expects them.</summary>
     public Func<object, IEnumerable> GetItems { get; init; } = collection => (IEnumerable)collection;
+
+    /// <summary>Whether the values for <see cref="Create"/> agree with a number of items.</summary>
+    public Func<object?[], int, bool> Fits { get; init; } = (_, _) => true;
 
     /// <summary>Creates an empty collection.</summary>
     public required Func<object?[], object> Create { get; init; }
@@ -75,6 +79,8 @@ internal sealed record CollectionShape
             ArgumentTypes = [.. Enumerable.Repeat(typeof(int), type.GetArrayRank())],
             GetArguments = array =>
                 [.. Enumerable.Range(0, type.GetArrayRank()).Select(rank => (object)((Array)array).GetLength(rank))],
+            Fits = (lengths, count) =>
+                lengths.Aggregate(BigInteger.One, (product, length) => product * (length as int? ?? -1)) == count,
             Create = lengths => Array.CreateInstanceFromArrayType(type, [.. lengths.Cast<int>()]),
             Fill = (array, items) => FillArray((Array)array, items),
         };

@@ -80,10 +80,16 @@ internal sealed partial class FieldSerializer
                 var name = property.GetString()!;
                 if (!_types.TryGetValue(name, out var found))
                 {
+                    if (_types.Count == MaxTypes)
+                    {
+                        throw Invalid(owner, $"the checkpoint names more than {MaxTypes} types");
+                    }
+
                     _types[name] = found = serializer.FindType(name);
                 }
 
-                type = found ?? throw Invalid(owner, $"the type {name} is unknown");
+                type = found
+                    ?? throw Invalid(owner, $"the type {name[..Math.Min(name.Length, MaxTypeNameLength)]} is unknown");
             }
 
             var shape = TypeShape.Of(type);
@@ -115,6 +121,12 @@ internal sealed partial class FieldSerializer
             if (json.TryGetProperty(ArgumentsProperty, out var given))
             {
                 arguments = [.. collection.ArgumentTypes.Select((type, index) => ReadValue(given[index], type, owner))];
+            }
+
+            // This comes before the allocation, so that a few bytes cannot request gigabytes.
+            if (!collection.Fits(arguments, saved.GetArrayLength()))
+            {
+                throw Invalid(owner, "the length of the array differs from the number of its items");
             }
 
             var value = collection.Create(arguments);

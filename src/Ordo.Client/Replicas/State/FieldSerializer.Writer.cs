@@ -75,7 +75,11 @@ internal sealed partial class FieldSerializer
                 if (!isDeclaredType)
                 {
                     var name = serializer.NameOf(shape.Type)
-                        ?? throw Unsupported(owner, shape, "no declared type of the state is from the same assembly");
+                        ?? throw Unsupported(
+                            owner,
+                            shape,
+                            "its name is too complex, or no declared type is from its assembly"
+                        );
                     json.WriteString(TypeProperty, name);
                 }
 

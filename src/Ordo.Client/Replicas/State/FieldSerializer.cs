@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Reflection.Metadata;
 
 namespace Ordo.Client;
 
@@ -23,6 +24,14 @@ internal sealed partial class FieldSerializer
 
     /// <summary>The limit for collections and structs that are nested directly in each other.</summary>
     private const int MaxDepth = 256;
+
+    /// <summary>The limit for the types that one checkpoint names. The runtime never unloads a type.</summary>
+    private const int MaxTypes = 1000;
+
+    private const int MaxTypeNameLength = 2000;
+
+    /// <summary>Limits the generic arguments and array levels of a type name, which are resolved recursively.</summary>
+    private static readonly TypeNameParseOptions TypeNameLimits = new() { MaxNodes = 50 };
 
     private static readonly Assembly[] FrameworkAssemblies =
     [
@@ -141,14 +150,21 @@ internal sealed partial class FieldSerializer
         }
     }
 
-    private Type? FindType(string name) =>
-        Type.GetType(
+    private Type? FindType(string name)
+    {
+        if (name.Length > MaxTypeNameLength || !TypeName.TryParse(name, out _, TypeNameLimits))
+        {
+            return null;
+        }
+
+        return Type.GetType(
             name,
             assemblyResolver: _ => null,
             typeResolver: (_, part, _) =>
                 _assemblies.Select(assembly => assembly.GetType(part)).FirstOrDefault(type => type is not null),
             throwOnError: false
         );
+    }
 
     private string Describe(StateField? owner, Type type, string problem) =>
         $"{owner?.ToString() ?? TypeShape.Format(_root)} cannot be saved because of its type "
