@@ -3,8 +3,8 @@ using Ordo.State;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// No permanent sequence of the <see cref="CommandGenerator"/> repeats a number, in one cluster or in any cluster that is
-/// restored from it. A period that is closed in a backup issues nothing until it is reopened.
+/// No permanent sequence of the <see cref="CommandGenerator"/> repeats a number, in one cluster or in any cluster that
+/// is restored from it. A period that is closed in a backup issues nothing until it is reopened.
 /// </summary>
 /// <remarks>This is also the operator's own record of the numbers in use, which outlives every cluster.</remarks>
 internal sealed class NumbersStayUnique

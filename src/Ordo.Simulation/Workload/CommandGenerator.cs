@@ -211,7 +211,9 @@ internal sealed class CommandGenerator
         return _issues[^1];
     }
 
-    /// <summary>Voids the newest number of a period. A period without valid numbers can still change its format.</summary>
+    /// <summary>
+    /// Voids the newest number of a period. A period without valid numbers can still change its format.
+    /// </summary>
     private VoidNumberCommand VoidLastNumber(OrdoState state)
     {
         var (name, date) = RegisterAndDate();

@@ -6,7 +6,9 @@ namespace Ordo.Simulation;
 
 /// <summary>One kind of read.</summary>
 /// <param name="Name">The type and the method that it calls.</param>
-/// <param name="Run">Reads with random arguments, and returns the result as text. Equal states give equal texts.</param>
+/// <param name="Run">
+/// Reads with random arguments, and returns the result as text. Equal states give equal texts.
+/// </param>
 internal sealed record StateRead(string Name, Func<OrdoState, SeededRandom, string> Run);
 
 /// <summary>Every way of reading the state, aimed at the names of the <see cref="CommandGenerator"/>.</summary>

@@ -16,7 +16,9 @@ internal sealed partial class World
 
     private static readonly Instant RestoredFaultsUntil = new(10_000_000);
 
-    /// <summary>Faults that leave every directory in place. At first, a restored cluster has its data in only one.</summary>
+    /// <summary>
+    /// Faults that leave every directory in place. At first, a restored cluster has its data in only one.
+    /// </summary>
     private static readonly FaultTheme RestoredTheme = new(
         "restored",
         "leader killed",
@@ -34,7 +36,9 @@ internal sealed partial class World
     /// <summary>The backups that clients have taken.</summary>
     public List<Backup> Backups { get; } = [];
 
-    /// <summary>Raised for every command that takes effect, here or in a cluster that is restored from this one.</summary>
+    /// <summary>
+    /// Raised for every command that takes effect, here or in a cluster that is restored from this one.
+    /// </summary>
     public Action<Execution>? OnExecuted { get; set; }
 
     private void StartRandomClients(CommandGenerator generator, NumbersStayUnique numbers)
@@ -47,7 +51,9 @@ internal sealed partial class World
         }
     }
 
-    /// <summary>Loses the whole cluster and restores a backup, and then does the same to the restored cluster.</summary>
+    /// <summary>
+    /// Loses the whole cluster and restores a backup, and then does the same to the restored cluster.
+    /// </summary>
     private void RunRestores(CommandGenerator generator, NumbersStayUnique numbers)
     {
         var random = RandomFor("restores");

@@ -19,7 +19,9 @@ public enum FenceState : byte
     Inherited = 2,
 }
 
-/// <summary>The fence of one period, of one sequence, or of all sequence names that have no fence of their own.</summary>
+/// <summary>
+/// The fence of one period, of one sequence, or of all sequence names that have no fence of their own.
+/// </summary>
 /// <param name="Name">The sequence, or an empty string for all other names.</param>
 /// <param name="Period">
 /// The first day of a period. Null for a sequence without a register, and for all other periods of a register.

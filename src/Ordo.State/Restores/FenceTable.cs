@@ -30,7 +30,9 @@ internal sealed class FenceTable(ContentHash content)
     /// <summary>All entries, in no particular order.</summary>
     public IEnumerable<Fence> All => _names.Values.Concat(_periods.Values.SelectMany(periods => periods.Values));
 
-    /// <summary>Returns the entry that decides for a sequence or a period. Without one, the result is released.</summary>
+    /// <summary>
+    /// Returns the entry that decides for a sequence or a period. Without one, the result is released.
+    /// </summary>
     public Fence Find(string name, DateOnly? period = null)
     {
         if (

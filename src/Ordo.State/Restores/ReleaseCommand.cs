@@ -20,7 +20,9 @@ public sealed record ReleaseCommand(string Name, long Above = 0, long Advance = 
 {
     private const int MaxNumbers = 1000;
 
-    /// <summary>The last number in use, as it is printed, of each period of a register that is to be released.</summary>
+    /// <summary>
+    /// The last number in use, as it is printed, of each period of a register that is to be released.
+    /// </summary>
     public IReadOnlyList<string> Numbers { get; init; } = [];
 
     /// <summary>

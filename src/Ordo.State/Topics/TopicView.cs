@@ -60,7 +60,9 @@ public enum CursorError
     /// <summary>The cursor is past messages that do not exist. Waiting there would skip them.</summary>
     BeyondEnd,
 
-    /// <summary>A consumer that the topic does not know has sent a plain offset, which may be from its predecessor.</summary>
+    /// <summary>
+    /// A consumer that the topic does not know has sent a plain offset, which may be from its predecessor.
+    /// </summary>
     UnknownConsumer,
 }
 

@@ -13,7 +13,8 @@ internal sealed class ReleaseOptions
     private readonly Option<string[]> _above = new("--above")
     {
         Description =
-            "The last id of a sequence that is in use: it goes on above it. With a format the last number as it is printed, one of each period. Or a file with such lines. Can be given again.",
+            "The last id of a sequence that is in use: it goes on above it. With a format the last number as "
+            + "it is printed, one of each period. Or a file with such lines. Can be given again.",
         HelpName = "NAME=ID|FILE",
         AllowMultipleArgumentsPerToken = false,
     };
@@ -32,13 +33,15 @@ internal sealed class ReleaseOptions
     private readonly Option<bool> _allowNewNames = new("--allow-new-names")
     {
         Description =
-            "Allow sequence names that the backup does not know. First use --above for every sequence that was created after the backup. Everything else stays fenced.",
+            "Allow sequence names that the backup does not know. First use --above for every sequence that "
+            + "was created after the backup. Everything else stays fenced.",
     };
 
     private readonly Option<string[]> _allowNewPeriods = new("--allow-new-periods")
     {
         Description =
-            "Allow the periods of this sequence that the backup does not know. First use --above for every period that began after the backup. Can be repeated.",
+            "Allow the periods of this sequence that the backup does not know. First use --above for every "
+            + "period that began after the backup. Can be repeated.",
         HelpName = "NAME",
         AllowMultipleArgumentsPerToken = false,
     };
@@ -99,10 +102,12 @@ internal sealed class ReleaseOptions
             { AllowNew: true, Name: "" } => "new sequence names are allowed",
             { AllowNew: true } => $"new periods of {release.Name} are allowed",
             { Numbers.Count: > 0 } =>
-                $"{release.Name} goes on above {string.Join(" and ", release.Numbers)}; this does not release its other periods, including future ones (see --allow-new-periods)",
+                $"{release.Name} goes on above {string.Join(" and ", release.Numbers)}; this does not release "
+                    + "its other periods, including future ones (see --allow-new-periods)",
             { Name.Length: > 0 } => $"{release.Name} goes on",
             { Advance: > 0 } =>
-                "all sequences of the backup go on, except those with a format and those that were already fenced in the backup; this does not allow new names (see --allow-new-names)",
+                "all sequences of the backup go on, except those with a format and those that were already "
+                    + "fenced in the backup; this does not allow new names (see --allow-new-names)",
             _ => "all sequences go on, except those that were already fenced in the backup",
         };
 

@@ -60,7 +60,8 @@ internal static class RestoreCommand
         var data = new Option<string>("--data")
         {
             Description =
-                "An empty directory: for the whole cluster, which 'ordo up' then runs, or with --config for its first member.",
+                "An empty directory: for the whole cluster, which 'ordo up' then runs, or with --config for "
+                + "its first member.",
             HelpName = "DIR",
             Required = true,
         };
@@ -224,7 +225,8 @@ internal static class RestoreCommand
                 options.Tls.Authority.Length > 0,
                 options.Order == "etcd" ? options.ClusterName : null,
                 Path: null,
-                $"ordo serve --config {config} --member {first} --data {data}; then the others, each with an empty directory and without --bootstrap"
+                $"ordo serve --config {config} --member {first} --data {data}; then the others, each with an "
+                    + "empty directory and without --bootstrap"
             );
         }
 
@@ -253,8 +255,8 @@ internal static class RestoreCommand
 
         /// <summary>Writes the new cluster.</summary>
         /// <param name="prepare">
-        /// Reads the source and prepares the state. This can take long, so the directory is marked before it runs. If it
-        /// fails, the directory is left as it was.
+        /// Reads the source and prepares the state. This can take long, so the directory is marked before it runs. If
+        /// it fails, the directory is left as it was.
         /// </param>
         public (Guid From, OrdoState State, Roster Roster) Write(
             Func<(Guid From, OrdoState State, Roster Roster)> prepare

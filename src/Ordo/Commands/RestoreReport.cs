@@ -53,7 +53,8 @@ internal static class RestoreReport
         }
 
         output.WriteLine(
-            "To drop users before the cluster starts, restore into an empty directory again with --drop-user NAME or --drop-all-users."
+            "To drop users before the cluster starts, restore into an empty directory again with --drop-user "
+                + "NAME or --drop-all-users."
         );
     }
 
@@ -79,7 +80,8 @@ internal static class RestoreReport
         }
 
         output.WriteLine(
-            "State the last number in use with 'ordo seq release --above NAME=NUMBER'. See 'ordo seq release --help' for the other options."
+            "State the last number in use with 'ordo seq release --above NAME=NUMBER'. See 'ordo seq release "
+                + "--help' for the other options."
         );
     }
 

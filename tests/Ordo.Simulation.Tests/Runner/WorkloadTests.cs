@@ -58,7 +58,9 @@ public sealed class WorkloadTests
         Assert.Empty(methods.Except(StateReads.All.Select(read => read.Name)));
     }
 
-    /// <summary>Without a cluster, there is time for a snapshot after every other command and for more restores.</summary>
+    /// <summary>
+    /// Without a cluster, there is time for a snapshot after every other command and for more restores.
+    /// </summary>
     [Fact]
     public void The_state_machine_depends_only_on_its_snapshot_and_repeats_no_number_after_restores()
     {
@@ -69,7 +71,9 @@ public sealed class WorkloadTests
         }
     }
 
-    /// <summary>Returns what the members of a cluster would propose first, or null once that has been applied.</summary>
+    /// <summary>
+    /// Returns what the members of a cluster would propose first, or null once that has been applied.
+    /// </summary>
     private static GeneratedRequest? NextSetupRequest(OrdoState state)
     {
         const long topicBytes = 300;
