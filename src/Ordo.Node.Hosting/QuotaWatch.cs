@@ -2,7 +2,9 @@ using Ordo.State;
 
 namespace Ordo.Node.Hosting;
 
-/// <summary>Decides when to warn that a quota is almost used: at 80%, and again only after usage was below 50%.</summary>
+/// <summary>
+/// Decides when to warn that a quota is almost used: at 80%, and again only after usage was below 50%.
+/// </summary>
 internal sealed class QuotaWatch(Resource resource)
 {
     private bool _hasWarned;

@@ -11,7 +11,9 @@ internal sealed partial class PortLimits : IDisposable
     /// <summary>How much a connection receives ahead of its request handler. Kestrel's default is 1 MiB.</summary>
     public const int ReadAheadBytes = 64 * 1024;
 
-    /// <summary>A connection with full buffers uses about a third of this, so connections get a third of the heap.</summary>
+    /// <summary>
+    /// A connection with full buffers uses about a third of this, so connections get a third of the heap.
+    /// </summary>
     private const int HeapBytesPerConnection = 512 * 1024;
 
     private const int MaxPeerConnections = 1024; // Every member dials one; more come from members that dial again, or from strangers.

@@ -71,7 +71,9 @@ internal sealed class Caller
         );
     }
 
-    /// <summary>Checks a permission against the users that this member has applied. Returns null if it is met.</summary>
+    /// <summary>
+    /// Checks a permission against the users that this member has applied. Returns null if it is met.
+    /// </summary>
     public Problem? Check(Right right, string name)
     {
         var users = _gate.Users;

@@ -5,7 +5,9 @@ using Ordo.State;
 namespace Ordo.Server.Access;
 
 /// <summary>The permission that an endpoint needs. By default, GET needs read and other methods need admin.</summary>
-/// <param name="OnEverything">Whether the permission is needed on all names, and not only on the one in the path.</param>
+/// <param name="OnEverything">
+/// Whether the permission is needed on all names, and not only on the one in the path.
+/// </param>
 /// <param name="IsOpen">Whether the endpoint needs no authentication.</param>
 internal sealed record Need(Right Right, bool OnEverything = false, bool IsOpen = false)
 {

@@ -35,7 +35,9 @@ internal sealed class MembersRoute(MemberFace face)
                 Describe.Refuses(400, 409, 413, 415, 503, 504)
             );
 
-    /// <summary>Authorizes a membership change against the current users, before this member dials an address.</summary>
+    /// <summary>
+    /// Authorizes a membership change against the current users, before this member dials an address.
+    /// </summary>
     /// <remarks>
     /// The leader checks the principal again when it proposes the change. That check is enough where this member knows
     /// no users, and there the client gets the precise reason if no quorum exists.

@@ -16,7 +16,9 @@ internal sealed class KeyStore(ContentHash content, StateLimits limits, QuotaTab
     /// <summary>Whether the table has the maximum number of keys that a snapshot may contain.</summary>
     public bool IsFull => Count >= limits.MaxKeys;
 
-    /// <summary>Returns the result that rejects a command, or null if it has no key or its key fits the quota.</summary>
+    /// <summary>
+    /// Returns the result that rejects a command, or null if it has no key or its key fits the quota.
+    /// </summary>
     public CommandResult? CheckQuota(ReadOnlySpan<byte> key, Moment now) =>
         key.IsEmpty ? null : quotas.Check(Resource.Keys, now.User, Footprint.Key(key.Length));
 

@@ -60,8 +60,12 @@ internal sealed class RemovedNames
         return found;
     }
 
-    /// <summary>Forgets the oldest name of the user who has removed the most, and returns it. There must be one.</summary>
-    /// <remarks>A forgotten name starts at 1 again, so one user must not be able to push out the names of others.</remarks>
+    /// <summary>
+    /// Forgets the oldest name of the user who has removed the most, and returns it. There must be one.
+    /// </summary>
+    /// <remarks>
+    /// A forgotten name starts at 1 again, so one user must not be able to push out the names of others.
+    /// </remarks>
     public RemovedRow ForgetOne()
     {
         var oldest = _byOwner.MaxBy(owner => (owner.Value.Count, owner.Key)).Value.First!.Value;

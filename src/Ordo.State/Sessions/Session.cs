@@ -50,7 +50,9 @@ internal sealed class Session(SessionRow row)
         return hash;
     }
 
-    /// <summary>Removes the responses below a request number. Returns their usage and the sum of their hashes.</summary>
+    /// <summary>
+    /// Removes the responses below a request number. Returns their usage and the sum of their hashes.
+    /// </summary>
     public (Usage Usage, ulong Hashes) DropBelow(ulong number)
     {
         Usage usage = default;

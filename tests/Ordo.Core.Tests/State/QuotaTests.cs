@@ -24,7 +24,9 @@ public sealed class QuotaTests
 
     public static TheoryData<string> Floods => [.. FloodCommands.Keys];
 
-    /// <summary>Ways in which a writer can use up a resource. Each function returns the command with a given number.</summary>
+    /// <summary>
+    /// Ways in which a writer can use up a resource. Each function returns the command with a given number.
+    /// </summary>
     private static Dictionary<string, (Resource Resource, Func<int, Command> Command)> FloodCommands { get; } =
         new()
         {
