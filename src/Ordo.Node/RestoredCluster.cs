@@ -135,6 +135,11 @@ public static class RestoredCluster
             CommandStatus.NotFound =>
                 $"The backup has no sequence '{release.Name}'. Restore without it, create it with the "
                     + "settings that it had, and then state its last number with 'ordo seq release'.",
+            CommandStatus.Restored =>
+                $"'{release.Name}' was already fenced in the backup, so it may have issued numbers that the backup does not know. "
+                    + $"State its last number with --above {release.Name}=NUMBER, or use --never-used {release.Name} if it never issued any.",
+            CommandStatus.Differs =>
+                $"The backup shows that '{release.Name}' has issued numbers. State the last one with --above {release.Name}=NUMBER.",
             CommandStatus.NoRegister => $"'{release.Name}' has no format in the backup. State its last ID instead.",
             CommandStatus.NoNumber =>
                 $"A number does not match the format that '{release.Name}' has in the backup. State the last number as it is printed. "

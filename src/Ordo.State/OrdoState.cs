@@ -133,12 +133,20 @@ public sealed class OrdoState
         var position = Math.Max((ulong)(nowMs / 1000) * perSecond, Position + perSecond);
         _origins.Clear();
         Sessions.Clear();
-        Topics.Renew(position - (ulong)Topics.Count);
+        Topics.Renew(position - (ulong)Topics.Count, nowMs);
         Sequences.FenceAll(TimeMs);
         Level.Raise(FeatureLevel.Restores);
         PutMembers(members);
         _content.Replace(ref _clock, _clock with { Position = position });
     }
+
+    /// <summary>
+    /// Makes earlier certificates invalid for a user that is created later. Existing users are not affected.
+    /// </summary>
+    /// <remarks>This is not a logged command. Call it only on the state of a backup that is being restored.</remarks>
+    /// <param name="name">The user name, or null for all names.</param>
+    /// <param name="timeMs">The time of the restore, in Unix milliseconds.</param>
+    public void RevokeCertificates(string? name, long timeMs) => Access.RevokeCertificates(name, timeMs);
 
     /// <summary>
     /// Says from where on sequences go on, before the restored cluster begins. One that is refused changes nothing.

@@ -47,8 +47,8 @@ public sealed class BackupTests
             TestContext.Current.CancellationToken
         );
         Assert.Equal(
-            ["invoices goes on", "new goes on"],
-            (await OrdoAsync("seq", "release", "--above", "last")).Succeeded()
+            ["invoices goes on", "new did not exist and was created with start 1, step 1 and no format"],
+            (await OrdoAsync("seq", "release", "--above", "last")).Succeeded().Select(line => line.Split(';')[0])
         );
         Assert.Equal(["16"], (await OrdoAsync("next", "invoices")).Succeeded());
         Assert.Equal(["8"], (await OrdoAsync("next", "new")).Succeeded());
@@ -199,6 +199,23 @@ public sealed class BackupTests
     }
 
     [Fact]
+    public async Task A_release_says_whether_it_created_a_sequence()
+    {
+        await using var cluster = await UpCluster.StartAsync(members: 1);
+        await cluster.PrintedAsync("next", "gone");
+        await cluster.PrintedAsync("seq", "rm", "gone", "--yes");
+        var lines = await cluster.PrintedAsync("seq", "release", "--above", "gone=1", "--above", "new=6");
+        Assert.StartsWith("gone stays removed", lines[0], StringComparison.Ordinal);
+        Assert.Contains("step 1 and no format; its next ID is 7", lines[1], StringComparison.Ordinal);
+
+        await cluster.PrintedAsync("backup", "ordo.backup");
+        string[] restore = ["restore", "ordo.backup", "--data", "restored", "--above", "later=6"];
+        Assert.Contains((await RunningProgram.RunOrdoAsync(cluster.Folder, restore)).Succeeded(), line =>
+            line.StartsWith("later did not exist and was created", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
     public async Task A_restore_lists_the_users_and_drops_them_on_request()
     {
         await using var cluster = await UpCluster.StartAsync(members: 1);
@@ -238,7 +255,9 @@ public sealed class BackupTests
             1,
             "No admin"
         );
-        (await RunAsync("users.backup", "failed", "--drop-user", "typo")).SaysOnly(1, "no user 'typo'");
+        Assert.Contains(await RestoreAsync("users.backup", "typo", "--drop-user", "typo"), line =>
+            line.Contains("no user 'typo'", StringComparison.Ordinal)
+        );
 
         (Guid, OrdoState) Read(string name)
         {

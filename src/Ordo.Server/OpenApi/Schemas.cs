@@ -174,7 +174,8 @@ internal static class Schemas
         Body(
             ("above", new OpenApiSchema { Type = JsonSchemaType.Integer | JsonSchemaType.Array }),
             ("advance", Number(0, long.MaxValue, fallback: 0)),
-            ("allowNew", new OpenApiSchema { Type = JsonSchemaType.Boolean })
+            ("allowNew", new OpenApiSchema { Type = JsonSchemaType.Boolean }),
+            ("neverUsed", new OpenApiSchema { Type = JsonSchemaType.Boolean })
         );
 
     public static OpenApiSchema NextBody =>

@@ -48,6 +48,16 @@ internal static class CommandProblem
                 "exhausted",
                 $"Some sequence would be above {long.MaxValue} then. Nothing was released."
             ),
+            CommandStatus.Restored when command is ReleaseCommand release => Conflict(
+                "restored",
+                $"'{release.Name}' may have issued numbers before the latest backup that the cluster does not know, so it stays fenced. "
+                    + $"State its last number with 'ordo seq release --above {release.Name}=NUMBER'. For a period that never issued any, state its number with the ID 0. "
+                    + $"If the whole sequence never issued any, use --never-used {release.Name}."
+            ),
+            CommandStatus.Differs when command is ReleaseCommand release => Conflict(
+                "differs",
+                $"'{release.Name}' has issued numbers. State the last one with 'ordo seq release --above {release.Name}=NUMBER'."
+            ),
             CommandStatus.Restored => Conflict("restored", DescribeFence(result, command)),
             CommandStatus.Differs when command is TopicCommand topic => Conflict(
                 "differs",
@@ -255,7 +265,7 @@ internal static class CommandProblem
 
         return command is IssueCommand
             ? $"{cause} Create the sequence with its format, and run 'ordo seq release --above {name}=NUMBER' with the last number of each period in use."
-            : $"{cause} Find the last ID in use, and run 'ordo seq release --above {name}=ID'. For a name that was never used, see --allow-new-names.";
+            : $"{cause} Find the last ID in use, and run 'ordo seq release --above {name}=ID'. For a name that was never used, see --never-used and --allow-new-names.";
     }
 
     private static string Given(in CommandResult result) =>

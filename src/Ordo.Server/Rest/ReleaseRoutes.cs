@@ -14,9 +14,9 @@ namespace Ordo.Server.Rest;
 internal sealed class ReleaseRoutes(MemberFace face)
 {
     private const string Allowed =
-        "The body must be a JSON object with above, an id or an array of numbers as they are printed, or with advance, a number of ids to leave out; or with allowNew, true to allow the names or periods that the backup does not know; or {} to go on as the backup says.";
+        "The body must be a JSON object with above, an id or an array of numbers as they are printed, or with advance, a number of ids to leave out; or with allowNew, true to allow the names or periods that the backup does not know; or with neverUsed, true if the sequence never issued a number; or {} to go on as the backup says.";
 
-    private static readonly string[] Names = ["above", "advance", "allowNew"];
+    private static readonly string[] Names = ["above", "advance", "allowNew", "neverUsed"];
 
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -84,10 +84,10 @@ internal sealed class ReleaseRoutes(MemberFace face)
             return command.Numbers.Count > 0;
         }
 
-        if (name == 2)
+        if (name >= 2)
         {
             // False is rejected: it would turn the request into {}, which releases everything.
-            command = command with { AllowNew = true };
+            command = name == 2 ? command with { AllowNew = true } : command with { NeverUsed = true };
             return reader.TokenType == JsonTokenType.True;
         }
 

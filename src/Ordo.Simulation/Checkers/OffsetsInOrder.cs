@@ -13,6 +13,7 @@ internal sealed class OffsetsInOrder
 {
     private readonly Dictionary<string, List<string>> _topics = [];
     private readonly Dictionary<ulong, List<string>> _byId = [];
+    private readonly Dictionary<ulong, ulong> _createdAt = [];
     private readonly Dictionary<string, Execution> _published = [];
 
     public static string TextOf(ReadOnlyMemory<byte> data) => Encoding.ASCII.GetString(data.Span);
@@ -22,6 +23,9 @@ internal sealed class OffsetsInOrder
         _byId.TryGetValue(topic, out var messages) && offset >= 1 && offset <= messages.Count
             ? messages[(int)offset - 1]
             : null;
+
+    /// <summary>The log position at which a topic was created, or 0. The IDs themselves have no order.</summary>
+    public ulong CreatedAt(ulong topic) => _createdAt.GetValueOrDefault(topic);
 
     /// <summary>A command took effect.</summary>
     public void Executed(Execution execution)
@@ -34,14 +38,14 @@ internal sealed class OffsetsInOrder
         switch (execution.Envelope.Command)
         {
             case SetTopicCommand set when !execution.Result.Existed:
-                Created(set.Topic, execution.Position);
+                Created(set.Topic, execution);
                 break;
             case RemoveTopicCommand remove:
                 _topics.Remove(remove.Topic);
                 break;
             case PublishCommand publish:
                 Published(
-                    _topics.GetValueOrDefault(publish.Topic) ?? Created(publish.Topic, execution.Position),
+                    _topics.GetValueOrDefault(publish.Topic) ?? Created(publish.Topic, execution),
                     publish,
                     execution
                 );
@@ -62,7 +66,16 @@ internal sealed class OffsetsInOrder
 
     private static Violation Broken(string what) => new(nameof(OffsetsInOrder), what);
 
-    private List<string> Created(string name, ulong position) => _topics[name] = _byId[position] = [];
+    private List<string> Created(string name, Execution execution)
+    {
+        var id = TopicIds.Of(execution.Position, execution.Envelope.ClockMs);
+        if (!_createdAt.TryAdd(id, execution.Position))
+        {
+            throw Broken($"{name} got the ID of the topic that was created at position {_createdAt[id]}");
+        }
+
+        return _topics[name] = _byId[id] = [];
+    }
 
     private void Published(List<string> messages, PublishCommand publish, Execution execution)
     {

@@ -31,6 +31,9 @@ internal abstract class Follower(World world, int number, string topic) : Client
     /// <summary>Messages came.</summary>
     protected abstract void Take(TopicPage page);
 
+    /// <summary>The log position at which a topic was created, or 0.</summary>
+    protected ulong CreatedAt(ulong topicId) => World.Checks.Offsets.CreatedAt(topicId);
+
     /// <summary>Messages were let go before they were read.</summary>
     protected virtual void Miss(TopicPage page)
     {
@@ -54,7 +57,7 @@ internal abstract class Follower(World world, int number, string topic) : Client
             World.Checks.Pages.Seen(from, page);
             Take(page);
         }
-        else if (page is { Kind: TopicPageKind.HistoryGone } && page.Topic >= from.Topic)
+        else if (page is { Kind: TopicPageKind.HistoryGone } && CreatedAt(page.Topic) >= CreatedAt(from.Topic))
         {
             World.Counters.HistoriesGone++;
             World.Checks.ToldGone(Topic, from, page);

@@ -65,8 +65,8 @@ internal sealed class NamedReader(World world, int number, string topic) : Follo
         );
     }
 
-    private static TopicPlace Later(TopicPlace a, TopicPlace b) =>
-        (a.Topic, a.Next).CompareTo((b.Topic, b.Next)) > 0 ? a : b;
+    private TopicPlace Later(TopicPlace a, TopicPlace b) =>
+        (CreatedAt(a.Topic), a.Next).CompareTo((CreatedAt(b.Topic), b.Next)) > 0 ? a : b;
 
     /// <summary>
     /// The place that is kept is one that was confirmed, of this very topic and not of an earlier one of its name.

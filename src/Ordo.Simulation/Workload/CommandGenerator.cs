@@ -263,7 +263,8 @@ internal sealed class CommandGenerator
         }
 
         var name = PermanentName("ids");
-        return new ReleaseCommand(name, Above: _numbers.LastOf(name, date: default) + Pick(0, 0, 2));
+        var last = _numbers.LastOf(name, date: default) + Pick(0, 0, 2);
+        return new ReleaseCommand(name, Above: last) { NeverUsed = last == 0 };
     }
 
     private ReleaseCommand ReleasePeriod(OrdoState state)

@@ -30,6 +30,19 @@ public sealed class AccessTable : IStateFeature
     public bool Allows(Principal principal, Right right, string name) =>
         TryResolve(principal, out var user) && (user is null || user.May(right, name));
 
+    /// <inheritdoc cref="OrdoState.RevokeCertificates"/>
+    internal void RevokeCertificates(string? name, long timeMs)
+    {
+        if (name is null)
+        {
+            _revocations.AddForAllNames(timeMs);
+        }
+        else
+        {
+            _revocations.Add(name, timeMs);
+        }
+    }
+
     /// <summary>Finds the user that a principal stands for. Returns false if its credential is not valid now.</summary>
     /// <param name="user">Null for the system, and for every client of a cluster without users.</param>
     internal bool TryResolve(Principal principal, out AccessUser? user)

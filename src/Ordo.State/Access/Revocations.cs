@@ -14,7 +14,7 @@ internal sealed class Revocations(ContentHash content)
 {
     internal const int MaxNames = 10_000;
 
-    /// <summary>The entry that stands for all names that were evicted. No user has this name.</summary>
+    /// <summary>The entry for all names whose revocations were evicted or lost. No user has this name.</summary>
     private const string Evicted = "";
 
     private readonly SortedDictionary<string, long> _timeMsByName = new(StringComparer.Ordinal);
@@ -34,6 +34,9 @@ internal sealed class Revocations(ContentHash content)
             Raise(Evicted, oldest.Value);
         }
     }
+
+    /// <summary>Records that any name may have been revoked up to this time.</summary>
+    public void AddForAllNames(long timeMs) => Add(Evicted, timeMs);
 
     public IImagePart Capture() => new Image([.. _timeMsByName.Select(entry => new Row(entry.Key, entry.Value))]);
 

@@ -13,8 +13,8 @@ public enum FenceState : byte
     Fenced = 1,
 
     /// <summary>
-    /// The backup already contained this fence, from an earlier restore. A statement about everything that happened
-    /// after the latest backup does not cover it, so only a release that names it lifts it.
+    /// The backup already contained this fence, from an earlier restore, or a stated last ID was removed with its
+    /// sequence. A statement about the time after the latest backup does not lift it.
     /// </summary>
     Inherited = 2,
 }

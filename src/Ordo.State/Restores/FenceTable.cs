@@ -50,6 +50,14 @@ internal sealed class FenceTable(ContentHash content)
     /// <summary>Whether a name has an entry of its own.</summary>
     public bool Contains(string name) => _names.ContainsKey(name);
 
+    /// <summary>Whether a sequence or any of its periods has an inherited fence.</summary>
+    public bool HasInherited(string name) =>
+        PeriodsOf(name).Append(Find(name)).Any(fence => fence.State == FenceState.Inherited);
+
+    /// <summary>Fences a name that has no sequence, until its last number is stated.</summary>
+    public void RequireLastNumber(string name, long backupMs) =>
+        Put(new Fence(name, Period: null, FenceState.Inherited, backupMs));
+
     /// <summary>Fences everything, as a restore does.</summary>
     /// <param name="known">The sequence names and periods that the backup knows.</param>
     /// <param name="backupMs">The cluster time of the backup.</param>

@@ -6,8 +6,8 @@ namespace Ordo.State;
 
 /// <summary>Lifts fences in a restored cluster. Repeating a release has no further effect.</summary>
 /// <remarks>
-/// A release without <see cref="Above"/>, <see cref="Advance"/>, <see cref="Numbers"/> or <see cref="AllowNew"/> states
-/// that nothing was issued after the backup.
+/// A release that has only a name states that nothing was issued after the latest backup. Neither that statement nor
+/// <see cref="Advance"/> lifts a fence that is <see cref="FenceState.Inherited"/>.
 /// </remarks>
 /// <param name="Name">The sequence, or an empty string for everything that the latest restore fenced.</param>
 /// <param name="Above">
@@ -31,6 +31,11 @@ public sealed record ReleaseCommand(string Name, long Above = 0, long Advance = 
     /// </summary>
     public bool AllowNew { get; init; }
 
+    /// <summary>
+    /// States that the sequence has never issued a number, in this cluster or in any that it was restored from.
+    /// </summary>
+    public bool NeverUsed { get; init; }
+
     internal override CommandKind Kind => Numbers.Count == 0 ? CommandKind.Release : CommandKind.ReleaseNumbers;
 
     public override string? Check() =>
@@ -38,6 +43,11 @@ public sealed record ReleaseCommand(string Name, long Above = 0, long Advance = 
         ?? (
             AllowNew && (Above != 0 || Advance != 0 || Numbers.Count > 0)
                 ? "allowNew cannot be combined with above or advance. Send separate requests."
+                : null
+        )
+        ?? (
+            NeverUsed && (Name.Length == 0 || AllowNew || Above != 0 || Advance != 0 || Numbers.Count > 0)
+                ? "neverUsed applies to one sequence, and cannot be combined with other fields."
                 : null
         )
         ?? (Above < 0 || Advance < 0 ? "An id, and a number of ids to leave out, is 0 or more." : null)
@@ -67,6 +77,7 @@ public sealed record ReleaseCommand(string Name, long Above = 0, long Advance = 
             writer.Var((ulong)Above);
             writer.Var((ulong)Advance);
             writer.Bool(AllowNew);
+            writer.Bool(NeverUsed);
             return;
         }
 

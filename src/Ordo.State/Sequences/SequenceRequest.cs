@@ -34,6 +34,8 @@ internal ref struct SequenceRequest
 
     public bool AllowNew { get; private set; }
 
+    public bool NeverUsed { get; private set; }
+
     /// <summary>
     /// Reads the fields of a command of this kind; the reader fails when they break a rule, and for any other kind.
     /// </summary>
@@ -76,6 +78,7 @@ internal ref struct SequenceRequest
             CommandKind.Release => new ReleaseCommand(Encoding.ASCII.GetString(Name), Above, Advance)
             {
                 AllowNew = AllowNew,
+                NeverUsed = NeverUsed,
             },
             _ => new SetKeyRetentionCommand(Encoding.ASCII.GetString(Name), KeyRetentionMs),
         };
@@ -140,11 +143,14 @@ internal ref struct SequenceRequest
             Above = (long)reader.Var(),
             Advance = (long)reader.Var(),
             AllowNew = reader.Bool(),
+            NeverUsed = reader.Bool(),
         };
         if (
             request.Above < 0
             || request.Advance < 0
             || (request.AllowNew && (request.Above > 0 || request.Advance > 0))
+            || (request.NeverUsed && (request.Name.IsEmpty || request.AllowNew))
+            || (request.NeverUsed && (request.Above > 0 || request.Advance > 0))
             || (request.Above > 0 && (request.Advance > 0 || request.Name.IsEmpty))
             || !(request.Name.IsEmpty || SequenceName.IsValid(request.Name))
         )

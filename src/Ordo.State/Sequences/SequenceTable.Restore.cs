@@ -43,6 +43,17 @@ public sealed partial class SequenceTable
             return ReleaseAll(release);
         }
 
+        if (release.NeverUsed && HasIssued(release.Name))
+        {
+            return CommandStatus.Differs;
+        }
+
+        var coversOnlyLatestRestore = release is { Above: 0, AllowNew: false, NeverUsed: false };
+        if (coversOnlyLatestRestore && Fences.HasInherited(release.Name))
+        {
+            return CommandStatus.Restored;
+        }
+
         return Find(release.Name) switch
         {
             null => ReleaseMissing(release, now),
@@ -50,6 +61,15 @@ public sealed partial class SequenceTable
             var sequence => ReleasePlain(sequence, release),
         };
     }
+
+    /// <summary>Whether this state shows that a name has issued a number.</summary>
+    private bool HasIssued(string name) =>
+        Find(name) switch
+        {
+            null => _removed.TryFind(name, out var removed) && removed.NextId > 1,
+            { Register: { } register } => register.Periods.Any(period => period.Row.Last >= period.Row.Start),
+            var sequence => sequence.Row.Last >= sequence.Row.Start,
+        };
 
     private CommandStatus ReleaseAll(ReleaseCommand release)
     {
@@ -166,7 +186,15 @@ public sealed partial class SequenceTable
 
             // It gets the settings of a sequence that its first request created.
             var sequence = Create(name, start: 1, step: 1, RequestKey.DefaultRetentionMs, now, out _);
-            _content.Replace(ref sequence.Row, sequence.Row with { Last = release.Above });
+            var assumedAfterMs = Fences.Find(name) is { IsActive: true } fence ? Math.Max(fence.BackupMs, 1) : 0;
+            _content.Replace(
+                ref sequence.Row,
+                sequence.Row with
+                {
+                    Last = release.Above,
+                    AssumedAfterMs = assumedAfterMs,
+                }
+            );
         }
         else if (Fences.Find(name).IsActive && !Fences.Contains(name) && Fences.NameCount > _limits.MaxSequences)
         {

@@ -214,6 +214,12 @@ public sealed partial class SequenceTable : IStateFeature
         var nextId = sequence.View.NextId;
         sequence.Register?.Drop();
         Fences.OnSequenceRemoved(sequence.Row.Name);
+        if (sequence.Row.AssumedAfterMs > 0)
+        {
+            // The operator is probably correcting the settings, and the removal discards the last ID that was stated.
+            Fences.RequireLastNumber(sequence.Row.Name, sequence.Row.AssumedAfterMs);
+        }
+
         _content.Remove(sequence.Row);
         _byName.Remove(sequence.Row.Name);
         _quotas.Refund(Resource.Sequences, sequence.Row.Owner, Footprint.Sequence(sequence.Row.Name.Length));

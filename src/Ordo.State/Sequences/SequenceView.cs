@@ -10,6 +10,12 @@ public readonly record struct SequenceView(string Name, long Start, long Step, l
     /// <summary>The user whose quota the sequence counts against, or 0.</summary>
     internal ulong Owner { get; init; }
 
+    /// <summary>
+    /// If a release of a fenced name created this sequence with assumed settings, the time of the backup, in Unix
+    /// milliseconds. Otherwise 0. Removing such a sequence fences its name again.
+    /// </summary>
+    internal long AssumedAfterMs { get; init; }
+
     public static SequenceView Fresh(string name, long start, long step, long keyRetentionMs) =>
         new(name, start, step, start - step, keyRetentionMs);
 
@@ -57,6 +63,7 @@ public readonly record struct SequenceView(string Name, long Start, long Step, l
         writer.UInt64((ulong)Last);
         writer.UInt64((ulong)KeyRetentionMs);
         writer.Var(Owner);
+        writer.Var((ulong)AssumedAfterMs);
     }
 
     internal static SequenceView Read(ref ByteReader reader)
@@ -71,6 +78,7 @@ public readonly record struct SequenceView(string Name, long Start, long Step, l
         )
         {
             Owner = reader.Var(),
+            AssumedAfterMs = (long)reader.Var(),
         };
         if (!SequenceName.IsValid(name) || !row.IsPossible)
         {
@@ -83,6 +91,7 @@ public readonly record struct SequenceView(string Name, long Start, long Step, l
     private bool IsPossible =>
         (SequenceRules.CheckStart(Start) ?? SequenceRules.CheckStep(Step) ?? RequestKey.CheckRetention(KeyRetentionMs))
             is null
+        && AssumedAfterMs is >= 0 and <= CommandCodec.MaxTimeMs
         && Last >= Start - Step
         && (ulong)(Last - (Start - Step)) % (ulong)Step == 0;
 }

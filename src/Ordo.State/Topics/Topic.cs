@@ -115,7 +115,7 @@ internal sealed record Checkpoint(ulong Upload, long Offset)
 }
 
 /// <summary>
-/// A topic as it stands in the image. Its id is the position of the command that created it, and so unique for ever.
+/// A topic as it stands in the image. Its ID comes from <see cref="TopicIds"/>.
 /// </summary>
 /// <param name="First">
 /// The first message that is kept, or the next one that comes: a publication alone does not change it.
@@ -146,7 +146,12 @@ internal readonly record struct TopicRow(string Name, ulong Id, long First, Topi
             new TopicLimits((long)reader.UInt64(), (long)reader.UInt64(), (long)reader.UInt64(), reader.Bool()),
             reader.Var()
         );
-        if (!SequenceName.IsValid(name) || row.Id == 0 || row.First < 1 || row.Limits.Check() is not null)
+        if (
+            !SequenceName.IsValid(name)
+            || row.Id is 0 or > TopicIds.Max
+            || row.First < 1
+            || row.Limits.Check() is not null
+        )
         {
             reader.Fail();
         }

@@ -139,7 +139,7 @@ public sealed partial class TopicTable
     {
         if (kind == RecordKind.Topic)
         {
-            return TopicRow.Read(ref fields) is var row && !fields.Failed && TryLoad(row, now.Position);
+            return TopicRow.Read(ref fields) is var row && !fields.Failed && TryLoad(row);
         }
 
         return kind < RecordKind.Topic || _lastLoaded is not { } topic
@@ -156,11 +156,10 @@ public sealed partial class TopicTable
             };
     }
 
-    private bool TryLoad(TopicRow row, ulong position)
+    private bool TryLoad(TopicRow row)
     {
         var fits =
             Count < _limits.MaxTopics
-            && row.Id <= position
             && (_lastLoaded is not { } last || string.CompareOrdinal(last.Row.Name, row.Name) < 0);
         if (fits)
         {

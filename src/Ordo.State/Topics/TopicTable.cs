@@ -56,15 +56,16 @@ public sealed partial class TopicTable : IStateFeature
     {
         var fields = command.Fields;
         var request = TopicRequest.Read(command.Kind, ref fields);
+        var clockMs = command.Head.ClockMs.GetValueOrDefault();
         if (command.Kind == CommandKind.Publish)
         {
             var digest = request.Key.IsEmpty ? 0 : Answer.DigestOf(command.Body);
-            return Publish(request, digest, command.Head.ClockMs.GetValueOrDefault(), now);
+            return Publish(request, digest, clockMs, now);
         }
 
         if (command.Kind == CommandKind.SetTopic)
         {
-            return Set(request, now);
+            return Set(request, clockMs, now);
         }
 
         if (_topics.Find(request.Name) is not { } topic || (request.Id != 0 && request.Id != topic.Row.Id))
@@ -83,13 +84,15 @@ public sealed partial class TopicTable : IStateFeature
     }
 
     /// <summary>
-    /// Gives each topic another id, from this one on: who followed it before a restore hears that its history is gone.
+    /// Gives each topic a new ID, so that cursors from before a restore are rejected.
     /// </summary>
-    internal void Renew(ulong id)
+    /// <param name="position">The first of as many unused log positions as there are topics.</param>
+    /// <param name="clockMs">The time of the restore, in Unix milliseconds.</param>
+    internal void Renew(ulong position, long clockMs)
     {
         foreach (var topic in _topics.After(""))
         {
-            _content.Replace(ref topic.Row, topic.Row with { Id = id++ });
+            _content.Replace(ref topic.Row, topic.Row with { Id = TopicIds.Of(position++, clockMs) });
         }
     }
 
@@ -120,7 +123,7 @@ public sealed partial class TopicTable : IStateFeature
             return rejection;
         }
 
-        topic ??= Add(new TopicRow(Encoding.ASCII.GetString(request.Name), now.Position, First: 1, default, now.Owner));
+        topic ??= AddNew(Encoding.ASCII.GetString(request.Name), limits: default, clockMs, now);
         var first = topic.Messages.Next;
         Append(topic, request, clockMs, now);
         var excess = Excess(topic, 0, 0, now.TimeMs).Messages;
@@ -162,7 +165,7 @@ public sealed partial class TopicTable : IStateFeature
     /// <summary>
     /// Creates a topic, finds it created just so, or gives it other limits, which may let messages go at once.
     /// </summary>
-    private CommandResult Set(in TopicRequest request, Moment now)
+    private CommandResult Set(in TopicRequest request, long clockMs, Moment now)
     {
         var name = Encoding.ASCII.GetString(request.Name);
         if (request.Flag && !now.IsAdminOf(name))
@@ -172,7 +175,7 @@ public sealed partial class TopicTable : IStateFeature
 
         if (_topics.Find(request.Name) is not { } topic)
         {
-            return request.Flag ? CommandResult.Of(CommandStatus.NotFound) : Create(name, request.Limits, now);
+            return request.Flag ? CommandResult.Of(CommandStatus.NotFound) : Create(name, request.Limits, clockMs, now);
         }
 
         if (!request.Flag)
@@ -188,7 +191,7 @@ public sealed partial class TopicTable : IStateFeature
         return CommandResult.Of(CommandStatus.Ok) with { Existed = true };
     }
 
-    private CommandResult Create(string name, TopicLimits limits, Moment now)
+    private CommandResult Create(string name, TopicLimits limits, long clockMs, Moment now)
     {
         // The write permission is enough for the topic of a replica. That topic trims only what a checkpoint covers,
         // and a writer can already create topics by publishing, and save checkpoints.
@@ -202,7 +205,7 @@ public sealed partial class TopicTable : IStateFeature
             return full;
         }
 
-        Add(new TopicRow(name, now.Position, First: 1, limits, now.Owner));
+        AddNew(name, limits, clockMs, now);
         return CommandResult.Of(CommandStatus.Ok);
     }
 
@@ -593,6 +596,9 @@ public sealed partial class TopicTable : IStateFeature
 
         topic.Due = due;
     }
+
+    private Topic AddNew(string name, TopicLimits limits, long clockMs, Moment now) =>
+        Add(new TopicRow(name, TopicIds.Of(now.Position, clockMs), First: 1, limits, now.Owner));
 
     private Topic Add(TopicRow row)
     {

@@ -46,9 +46,17 @@ internal sealed class ReleaseOptions
         AllowMultipleArgumentsPerToken = false,
     };
 
+    private readonly Option<string[]> _neverUsed = new("--never-used")
+    {
+        Description = "Release this sequence because it has never issued a number. Can be repeated.",
+        HelpName = "NAME",
+        AllowMultipleArgumentsPerToken = false,
+    };
+
     public void AddTo(Verb verb)
     {
         verb.Add(_above);
+        verb.Add(_neverUsed);
         verb.Add(_advance);
         verb.Add(_asIs);
         verb.Add(_allowNewNames);
@@ -71,15 +79,15 @@ internal sealed class ReleaseOptions
             .Select(Release)
             .ToList();
 
+        foreach (var name in parsed.GetValue(_neverUsed) ?? [])
+        {
+            releases.Add(new ReleaseCommand(ValidName(name)) { NeverUsed = true });
+        }
+
         // These come after the last numbers, so that nothing is allowed as new before its number is stated.
         foreach (var name in parsed.GetValue(_allowNewPeriods) ?? [])
         {
-            if (SequenceName.Check(name) is { } error)
-            {
-                throw new CommandException(error, CommandException.Usage);
-            }
-
-            releases.Add(new ReleaseCommand(name) { AllowNew = true });
+            releases.Add(new ReleaseCommand(ValidName(name)) { AllowNew = true });
         }
 
         if (advance is not null || asIs)
@@ -95,10 +103,19 @@ internal sealed class ReleaseOptions
         return releases;
     }
 
-    /// <summary>What a release did, for people.</summary>
-    public static string Told(ReleaseCommand release) =>
+    /// <summary>Describes what a successful release did.</summary>
+    /// <param name="release">The release.</param>
+    /// <param name="existed">Whether the sequence existed before. It matters only if a last ID was stated.</param>
+    /// <param name="exists">Whether the sequence exists now. It matters only if a last ID was stated.</param>
+    public static string Describe(ReleaseCommand release, bool existed, bool exists) =>
         release switch
         {
+            { Above: > 0 } when !exists =>
+                $"{release.Name} stays removed; to use it again, create it and then state its last ID again",
+            { Above: > 0 } when !existed =>
+                $"{release.Name} did not exist and was created with start 1, step 1 and no format; its next ID is "
+                    + $"{release.Above + 1}. For other settings, run 'ordo seq rm {release.Name}', create it with "
+                    + "'ordo seq create', and then release it again.",
             { AllowNew: true, Name: "" } => "new sequence names are allowed",
             { AllowNew: true } => $"new periods of {release.Name} are allowed",
             { Numbers.Count: > 0 } =>
@@ -110,6 +127,9 @@ internal sealed class ReleaseOptions
                     + "fenced in the backup; this does not allow new names (see --allow-new-names)",
             _ => "all sequences go on, except those that were already fenced in the backup",
         };
+
+    private static string ValidName(string name) =>
+        SequenceName.Check(name) is { } error ? throw new CommandException(error, CommandException.Usage) : name;
 
     private static IEnumerable<(string Name, string Number)> Read(string text)
     {

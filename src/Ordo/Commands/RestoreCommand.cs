@@ -137,11 +137,16 @@ internal static class RestoreCommand
         {
             var target = to();
             target.RefuseUnlessEmpty();
+            IReadOnlyList<string> unknownUsers = [];
+            HashSet<string> missingNames = [];
             var (from, state, roster) = target.Write(() =>
             {
                 var (cluster, backup) = read();
                 var now = DateTimeOffset.UtcNow;
-                RestoredCluster.ChangeUsers(backup, users.ToCommands(backup.Access.Users), now);
+                unknownUsers = users.ApplyTo(backup, now);
+                missingNames.UnionWith(
+                    releases.Select(release => release.Name).Where(name => !backup.Sequences.TryGet(name, out _))
+                );
                 var others = target.Cluster.Members.Select(member => member.Id).Where(id => id != target.Member);
                 var first = new MemberId(target.Member);
                 return (
@@ -157,8 +162,9 @@ internal static class RestoreCommand
             Console.Out.WriteLine($"run it: {target.Advice}");
             foreach (var release in releases)
             {
-                Console.Out.WriteLine(ReleaseOptions.Told(release));
-                if (state.Sequences.TryGet(release.Name, out var sequence))
+                var exists = state.Sequences.TryGet(release.Name, out var sequence);
+                Console.Out.WriteLine(ReleaseOptions.Describe(release, !missingNames.Contains(release.Name), exists));
+                if (exists)
                 {
                     var periods = state.Registers.Describe(release.Name)?.Periods ?? [];
                     ReleaseWarning.WriteIfTooLow(
@@ -168,6 +174,14 @@ internal static class RestoreCommand
                         periods.Select(period => period.LastText)
                     );
                 }
+            }
+
+            foreach (var name in unknownUsers)
+            {
+                Console.Out.WriteLine(
+                    $"The backup has no user '{name}', so check the spelling. Certificates from before this "
+                        + "restore will not identify a new user with that name."
+                );
             }
 
             RestoreReport.Write(Console.Out, state, users.NewAdminToken);

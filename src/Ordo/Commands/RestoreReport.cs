@@ -37,9 +37,14 @@ internal static class RestoreReport
                 $"All users were dropped. The token of the new user '{RestoreUserOptions.NewAdmin}' is shown only once:"
             );
             output.WriteLine($"  {newAdminToken}");
+            output.WriteLine("Certificates from before this restore identify no user. Issue new ones.");
             return;
         }
 
+        output.WriteLine(
+            "Revocations after the backup are forgotten. If you create such a user again, its old certificates "
+                + "work, unless you restored with --drop-user NAME or --drop-all-users."
+        );
         if (users.Count == 0)
         {
             output.WriteLine("The backup has no users, so the cluster is open to everyone unless access:admin is set.");

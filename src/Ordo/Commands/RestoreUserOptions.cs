@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Security.Cryptography;
 using System.Text;
 using Ordo.CommandLine;
+using Ordo.Node;
 using Ordo.State;
 
 namespace Ordo.Commands;
@@ -60,17 +61,34 @@ internal sealed class RestoreUserOptions
     /// <param name="NewAdminToken">The token of the admin that replaces all users. Null if users are kept.</param>
     internal sealed record UserChanges(IReadOnlyList<string> Dropped, string? NewAdminToken)
     {
-        /// <summary>Returns the commands that make these changes to the users of a backup.</summary>
-        public IReadOnlyList<SetAccessCommand> ToCommands(IReadOnlyList<AccessUser> users)
+        /// <summary>Makes these changes to the state of a backup.</summary>
+        /// <remarks>
+        /// A user that was created after the backup is not in it, but its certificates still exist. They must not
+        /// identify a later user with the same name.
+        /// </remarks>
+        /// <returns>The dropped names that the backup does not know.</returns>
+        public IReadOnlyList<string> ApplyTo(OrdoState backup, DateTimeOffset now)
         {
-            if (NewAdminToken is null)
+            var users = backup.Access.Users;
+            if (NewAdminToken is not null)
             {
-                return [.. Dropped.Select(Drop)];
+                backup.RevokeCertificates(name: null, now.ToUnixTimeMilliseconds());
+                RestoredCluster.ChangeUsers(backup, ReplaceAll(users, NewAdminToken), now);
+                return [];
             }
 
+            var unknown = Dropped.Except(users.Select(user => user.Name)).ToList();
+            unknown.ForEach(name => backup.RevokeCertificates(name, now.ToUnixTimeMilliseconds()));
+            RestoredCluster.ChangeUsers(backup, Dropped.Except(unknown).Select(Drop), now);
+            return unknown;
+        }
+
+        /// <summary>Returns the commands that replace all users with the new admin.</summary>
+        private static List<SetAccessCommand> ReplaceAll(IReadOnlyList<AccessUser> users, string token)
+        {
             // An admin must exist at every step, so one is dropped only after the new one was added. The others go
             // first, which frees capacity.
-            var digest = SHA256.HashData(Encoding.UTF8.GetBytes(NewAdminToken));
+            var digest = SHA256.HashData(Encoding.UTF8.GetBytes(token));
             var lastAdmin = users.FirstOrDefault(user => user.IsAdmin)?.Name;
             var commands = users.Select(user => user.Name).Where(name => name != lastAdmin).Select(Drop).ToList();
             if (lastAdmin == NewAdmin)

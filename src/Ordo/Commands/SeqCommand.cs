@@ -287,19 +287,21 @@ internal static class SeqCommand
                 var body =
                     release.Numbers.Count > 0 ? JsonText.Of(new { Above = release.Numbers })
                     : release.AllowNew ? """{"allowNew":true}"""
+                    : release.NeverUsed ? """{"neverUsed":true}"""
                     : above > 0 ? $$"""{"above":{{above}}}"""
                     : advance > 0 ? $$"""{"advance":{{advance}}}"""
                     : "{}";
+                var existed = above > 0 && FindSequence(client, name) is not null;
                 client.Send(
                     new ApiRequest("POST", name.Length == 0 ? "/v1/cluster/release" : $"/v1/sequences/{name}/release")
                     {
                         Body = body,
                     }
                 );
-                Console.Out.WriteLine(ReleaseOptions.Told(release));
-                if (above > 0 || release.Numbers.Count > 0)
+                var released = above > 0 || release.Numbers.Count > 0 ? FindSequence(client, name) : null;
+                Console.Out.WriteLine(ReleaseOptions.Describe(release, existed, exists: released is not null));
+                if (released is { } sequence)
                 {
-                    var sequence = client.Send(new ApiRequest("GET", $"/v1/sequences/{name}"));
                     var periods = sequence.List("periods");
                     ReleaseWarning.WriteIfTooLow(
                         release,
@@ -311,6 +313,19 @@ internal static class SeqCommand
             }
         });
         return verb;
+    }
+
+    /// <summary>Reads a sequence. Returns null if it does not exist or was removed.</summary>
+    private static JsonElement? FindSequence(ApiClient client, string name)
+    {
+        try
+        {
+            return client.Send(new ApiRequest("GET", $"/v1/sequences/{name}"));
+        }
+        catch (RefusedException rejection) when (rejection.Code == "unknown-sequence")
+        {
+            return null;
+        }
     }
 
     private static Verb CreateRm() =>

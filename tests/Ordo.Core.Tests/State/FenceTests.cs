@@ -136,6 +136,61 @@ public sealed class FenceTests
         Assert.Equal("21", Next("ids"));
     }
 
+    [Theory]
+    [InlineData("ids", 0)]
+    [InlineData("ids", 1)]
+    [InlineData("inv", 0)]
+    [InlineData("unknown", 0)]
+    public void A_release_of_one_name_without_a_last_number_does_not_lift_an_inherited_fence(string name, long advance)
+    {
+        Restore();
+        Apply(new ReleaseCommand("inv") { AllowNew = true }); // Only its known periods stay fenced.
+        Restore();
+        Assert.Equal(CommandStatus.Restored, Apply(new ReleaseCommand(name, Advance: advance)));
+        Assert.Equal([Fenced, Fenced, Fenced], [Next("ids"), Next("unknown"), Issue(October)]);
+    }
+
+    [Fact]
+    public void What_never_issued_a_number_can_be_released_from_an_inherited_fence()
+    {
+        Apply(new CreateSequenceCommand("unused"));
+        Apply(Monthly("empty"));
+        Restore();
+        Restore();
+        Assert.All(["unused", "empty", "unknown"], name =>
+            Assert.Equal(CommandStatus.Ok, Apply(new ReleaseCommand(name) { NeverUsed = true }))
+        );
+        Assert.All(["ids", "inv"], name =>
+            Assert.Equal(CommandStatus.Differs, Apply(new ReleaseCommand(name) { NeverUsed = true }))
+        );
+        State("INV-202611-000");
+        Assert.Equal(["1", "1", Fenced], [Next("unused"), Next("unknown"), Next("ids")]);
+        Assert.Equal(["INV-202611-001", "INV-202611-001"], [Issue(November, "empty"), Issue(November)]);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Removing_a_sequence_with_assumed_settings_fences_its_name_again(bool restoresAgain)
+    {
+        Restore();
+        Apply(new ReleaseCommand("dig", Above: 2026003));
+        Apply(AllowNewNames);
+        if (restoresAgain)
+        {
+            Restore();
+            Apply(NothingWasIssued);
+        }
+
+        Apply(new RemoveSequenceCommand("dig"));
+        Apply(new CreateRegisterCommand("dig", "{yyyy}{id:000}", new PeriodRule(PeriodKind.Year)));
+        Apply(NothingWasIssued);
+        Assert.Equal(Fenced, Issue(December, "dig"));
+
+        Apply(new ReleaseCommand("dig", Above: 2026003));
+        Assert.Equal("2026004", Issue(December, "dig"));
+    }
+
     [Fact]
     public void Recreating_a_sequence_does_not_lift_a_fence()
     {

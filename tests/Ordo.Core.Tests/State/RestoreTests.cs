@@ -170,7 +170,7 @@ public sealed class RestoreTests
             CommandStatus.SessionUnknown,
             restored.Apply(new NextCommand("a"), new SessionPlace(session, 1, 1)).Status
         );
-        Assert.True(restored.State.Topics.Find("news")!.Id > id);
+        Assert.NotEqual(id, restored.State.Topics.Find("news")!.Id);
     }
 
     private Driver Restore()

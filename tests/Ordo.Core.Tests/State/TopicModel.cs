@@ -94,7 +94,7 @@ internal sealed class TopicModel(StateLimits limits)
                 _quota = set.Quotas.TopicBytes;
                 return CommandResult.Of(CommandStatus.Ok);
             case SetTopicCommand set:
-                return Set(set, now);
+                return Set(set, clockMs, now);
             case RemoveTopicCommand remove:
                 return CommandResult.Of(_topics.Remove(remove.Topic) ? CommandStatus.Ok : CommandStatus.NotFound);
             case MoveReaderCommand move:
@@ -171,7 +171,7 @@ internal sealed class TopicModel(StateLimits limits)
             return CommandResult.Of(CommandStatus.MessagesFull);
         }
 
-        topic ??= _topics[publish.Topic] = new Topic { Id = now.Position };
+        topic ??= _topics[publish.Topic] = new Topic { Id = TopicIds.Of(now.Position, clockMs) };
         var answer = new CommandResult
         {
             Status = CommandStatus.Ok,
@@ -230,7 +230,7 @@ internal sealed class TopicModel(StateLimits limits)
         return bytes <= 0 || Bytes + bytes <= room;
     }
 
-    private CommandResult Set(SetTopicCommand set, Moment now)
+    private CommandResult Set(SetTopicCommand set, long clockMs, Moment now)
     {
         if (!_topics.TryGetValue(set.Topic, out var topic))
         {
@@ -239,7 +239,7 @@ internal sealed class TopicModel(StateLimits limits)
                 return CommandResult.Of(set.Change ? CommandStatus.NotFound : CommandStatus.TopicsFull);
             }
 
-            _topics[set.Topic] = new Topic { Id = now.Position, Limits = set.Limits };
+            _topics[set.Topic] = new Topic { Id = TopicIds.Of(now.Position, clockMs), Limits = set.Limits };
             return CommandResult.Of(CommandStatus.Ok);
         }
 

@@ -355,6 +355,29 @@ public sealed class TopicTests
         Assert.Equal((TopicPageKind.HistoryGone, 4, 3), (page.Kind, page.Next.Next, page.Checkpoint));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_cursor_is_rejected_by_another_cluster_with_the_same_history(bool isDeclared)
+    {
+        var cursor = Bootstrap(clockMs: 1_800_000_000_000).Read("t", new TopicPlace(0, 1))!.Next;
+        Assert.InRange(cursor.Topic, 1UL, TopicIds.Max);
+        Assert.Equal(TopicPageKind.HistoryGone, Bootstrap(clockMs: 1_800_000_000_001).Read("t", cursor)!.Kind);
+
+        TopicTable Bootstrap(long clockMs)
+        {
+            var driver = new Driver { ClockMs = clockMs };
+            driver.Apply(new RaiseLevelCommand(2));
+            if (isDeclared)
+            {
+                driver.Apply(new SetTopicCommand("t", default));
+            }
+
+            driver.Apply(new PublishCommand("t", [new MessageContent("a"u8.ToArray())]));
+            return Images.Restore(driver.State.Image()).Topics;
+        }
+    }
+
     [Fact]
     public void A_topic_that_is_created_again_is_another_one_for_its_readers_its_keys_and_its_offsets()
     {
