@@ -51,7 +51,8 @@ public sealed class PendingRestore : IDisposable
     /// <param name="first">The first member. The others join it as replaced members do.</param>
     /// <param name="roster">The result of <see cref="RestoredCluster.Begin"/>.</param>
     /// <param name="state">The state that was passed to it.</param>
-    public void Write(MemberId first, Roster roster, OrdoState state)
+    /// <param name="predecessor">The ID of the cluster that the state comes from, or an empty ID.</param>
+    public void Write(MemberId first, Roster roster, OrdoState state, Guid predecessor = default)
     {
         _canCancel = false;
         var folder = MemberDirectory.NewFolder();
@@ -64,7 +65,7 @@ public sealed class PendingRestore : IDisposable
         var random = (uint)Random.Shared.Next();
         MemberDirectory.Save(
             _disk,
-            RestoredCluster.WriteStorage(_disk, first, roster, state, new WalOptions(), random)
+            RestoredCluster.WriteStorage(_disk, first, roster, state, new WalOptions(), random, predecessor)
         );
     }
 

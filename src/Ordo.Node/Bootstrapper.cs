@@ -10,24 +10,27 @@ namespace Ordo.Node;
 /// </para>
 /// <para>
 /// A cluster without a name needs all configured members to be ready, and the member with the lowest number creates it.
-/// A named cluster needs a quorum to be ready and all other members to be unreachable. Each of its members derives the
-/// same cluster configuration from the name.
+/// A named cluster needs a quorum to be ready and all other members to be unreachable. The lowest ready member that may
+/// bootstrap creates it, and the others join. The first half of its ID is derived from the name and the member numbers,
+/// so that an empty directory recognizes it. The second half is random, so that two bootstraps never share an ID.
 /// </para>
 /// </remarks>
 internal sealed class Bootstrapper
 {
+    /// <summary>How many leading bytes of a named cluster's ID are the same for every bootstrap.</summary>
+    private const int NameBytes = 8;
+
     private readonly IReadOnlyList<MemberId> _members;
     private readonly DirectoryIdentity _empty;
     private readonly Guid _newCluster;
     private readonly bool _isSecure;
-    private readonly Dictionary<MemberId, Guid> _readyMarks = [];
+    private readonly Dictionary<MemberId, Hello> _readyPeers = [];
     private readonly HashSet<MemberId> _unreachable = [];
-    private DirectoryIdentity? _named;
-    private bool _isNamedClusterServing;
+    private readonly DirectoryIdentity? _named;
 
     /// <param name="members">The configured members, including this one.</param>
     /// <param name="empty">The identity of the empty data directory.</param>
-    /// <param name="newCluster">The ID to use if this member creates a cluster without a name.</param>
+    /// <param name="newCluster">A random ID, which is used if this member creates the cluster.</param>
     /// <param name="name">The name of the cluster, or an empty string.</param>
     /// <param name="isSecure">Whether the members of the new cluster require TLS.</param>
     public Bootstrapper(
@@ -39,17 +42,19 @@ internal sealed class Bootstrapper
     )
     {
         (_members, _empty, _newCluster, _isSecure) = (members, empty, newCluster, isSecure);
-        _readyMarks[empty.Member] = empty.Mark;
 
         // A single member has no peers to wait for. A random ID distinguishes its cluster from every earlier one.
         if (name.Length > 0 && members.Count > 1)
         {
-            _named = Formation.ByName(name, members, empty.Member, isSecure);
+            var named = Formation.ByName(name, members, empty.Member, isSecure);
+            byte[] id = [.. NamePart(named.Roster!.Cluster), .. newCluster.ToByteArray(bigEndian: true)[NameBytes..]];
+            _named = named with { Roster = named.Roster with { Cluster = new Guid(id, bigEndian: true) } };
         }
     }
 
     /// <summary>The configured members that are not known to be ready.</summary>
-    public IEnumerable<MemberId> NotReady => _members.Where(member => !_readyMarks.ContainsKey(member));
+    public IEnumerable<MemberId> NotReady =>
+        _members.Where(member => member != _empty.Member && !_readyPeers.ContainsKey(member));
 
     /// <summary>Whether the sender of a handshake belongs to an existing cluster that rules out a bootstrap.</summary>
     /// <remarks>
@@ -63,7 +68,7 @@ internal sealed class Bootstrapper
             return false;
         }
 
-        if (_named is null || roster.Cluster != _named.Roster!.Cluster)
+        if (_named is null || !NamePart(roster.Cluster).SequenceEqual(NamePart(_named.Roster!.Cluster)))
         {
             return true;
         }
@@ -77,7 +82,7 @@ internal sealed class Bootstrapper
     {
         var peer = hello.From.Number;
         _unreachable.Remove(peer);
-        _readyMarks.Remove(peer);
+        _readyPeers.Remove(peer);
 
         // A peer that has not read its log yet cannot say whether it remembers this member.
         var isUndecided = hello.Roster is null ? hello.IsListening : hello.Remembered is null;
@@ -86,12 +91,7 @@ internal sealed class Bootstrapper
             return;
         }
 
-        _readyMarks[peer] = hello.Mark;
-        if (hello.Roster is { } roster && roster.Version >= _named!.Roster!.Version)
-        {
-            _named = _named with { Roster = roster, Origin = hello.Origin };
-            _isNamedClusterServing |= hello.HasLeader;
-        }
+        _readyPeers[peer] = hello;
     }
 
     /// <summary>Records a connection attempt that ended without a handshake.</summary>
@@ -102,11 +102,15 @@ internal sealed class Bootstrapper
         if (isReachable)
         {
             _unreachable.Remove(peer);
-            _readyMarks.Remove(peer);
+            _readyPeers.Remove(peer);
         }
         else
         {
             _unreachable.Add(peer);
+            if (_named is not null)
+            {
+                _readyPeers.Remove(peer); // Nobody waits for it to create the cluster.
+            }
         }
     }
 
@@ -114,32 +118,52 @@ internal sealed class Bootstrapper
     /// <param name="isListening">Whether this member's own discovery period is still running.</param>
     public DirectoryIdentity? TryComplete(bool isListening)
     {
-        if (_isNamedClusterServing)
-        {
-            return _named; // The bootstrap is over, and this member joins late.
-        }
-
-        if (isListening)
-        {
-            return null;
-        }
-
         if (_named is not null)
         {
-            var hasQuorum = 2 * NotReady.Count() < _members.Count;
-            return hasQuorum && NotReady.All(_unreachable.Contains) ? _named : null;
+            return TryCompleteNamed(_named, isListening);
         }
 
-        if (NotReady.Any() || _empty.Member.Value != _members.Min(member => member.Value))
+        if (isListening || NotReady.Any() || _empty.Member.Value != _members.Min(member => member.Value))
         {
             return null;
         }
 
-        var marks = _members.ToDictionary(member => member, member => _readyMarks[member]);
+        var marks = _members.ToDictionary(
+            member => member,
+            member => member == _empty.Member ? _empty.Mark : _readyPeers[member].Mark
+        );
         return _empty with
         {
             Roster = Roster.Formed(_newCluster, marks) with { IsSecure = _isSecure },
             Origin = ClusterOrigin.Bootstrapped,
         };
+    }
+
+    private static byte[] NamePart(Guid cluster) => cluster.ToByteArray(bigEndian: true)[..NameBytes];
+
+    private DirectoryIdentity? TryCompleteNamed(DirectoryIdentity named, bool isListening)
+    {
+        var existing = _readyPeers
+            .Values.Where(peer => peer.Roster is not null)
+            .OrderByDescending(peer => peer.HasLeader)
+            .ThenBy(peer => peer.Origin.UnixMs)
+            .ThenByDescending(peer => peer.Roster!.Version)
+            .FirstOrDefault();
+        var hasQuorum = 2 * NotReady.Count() < _members.Count;
+        var mayStart = !isListening && hasQuorum && NotReady.All(_unreachable.Contains);
+        if (existing is not null)
+        {
+            // With a leader the bootstrap is over, and this member joins late.
+            return mayStart || existing.HasLeader
+                ? named with
+                {
+                    Roster = existing.Roster,
+                    Origin = existing.Origin,
+                }
+                : null;
+        }
+
+        var isLowest = !_readyPeers.Values.Any(peer => peer.MayBootstrap && peer.From.Value < _empty.Member.Value);
+        return mayStart && isLowest ? named : null;
     }
 }

@@ -1,9 +1,13 @@
 namespace Ordo.Node;
 
 /// <summary>How and when a cluster was created. A member that joins later copies this from a peer.</summary>
-/// <param name="UnixMs">The wall-clock time of the cluster's first start in Unix milliseconds, or 0 before it.</param>
+/// <param name="UnixMs">
+/// The wall-clock time of the cluster's first start in Unix milliseconds, or 0 before it. A restored cluster continues
+/// an older history, so it has the time of the last command in its backup instead.
+/// </param>
 /// <param name="IsBootstrapped">True if the cluster started empty, false if it was restored or runs on etcd.</param>
-public readonly record struct ClusterOrigin(long UnixMs, bool IsBootstrapped)
+/// <param name="Predecessor">The ID of the cluster whose backup was restored, or an empty ID.</param>
+public readonly record struct ClusterOrigin(long UnixMs, bool IsBootstrapped, Guid Predecessor = default)
 {
     /// <summary>A bootstrapped cluster before its first start.</summary>
     public static ClusterOrigin Bootstrapped => new(UnixMs: 0, IsBootstrapped: true);
@@ -51,6 +55,13 @@ internal sealed class DuplicateDetector(Guid nameHash)
             return false;
         }
 
+        // The predecessor of a restored cluster is the older of the two, whatever the clocks say.
+        var roster = own.Roster!;
+        if (hello.Origin.Predecessor == roster.Cluster)
+        {
+            return false;
+        }
+
         var ageMs = status.UnixMs - own.Origin.UnixMs;
         var isRecent = own.Origin.IsBootstrapped && ageMs < EstablishedAfter.TotalMilliseconds;
         var isPeerOlder = hello.Origin.UnixMs > 0 && hello.Origin.UnixMs < own.Origin.UnixMs;
@@ -68,12 +79,16 @@ internal sealed class DuplicateDetector(Guid nameHash)
         }
 
         // The older cluster has no quorum, perhaps because the members that lost their data were its quorum.
-        var roster = own.Roster!;
         if (roster[hello.From.Value] is { } entry)
         {
             // Only a named cluster starts without having seen all of its members. Any other member's address held an
             // empty directory at the bootstrap, so the peer's directory was put there afterwards.
-            return roster.IsNamed && entry.Id.Life == 0 && status.Notes?.Of(entry.Id) is { Boot: 0 };
+            var isUnseen = roster.IsNamed && entry.Id.Life == 0 && status.Notes?.Of(entry.Id) is { Boot: 0 };
+
+            // The peer may have created a named cluster that never had a quorum, and so issued nothing. If it had one,
+            // that quorum overlaps ours: the peer remembers one of our members, which then stops the others.
+            var mayHaveServed = hello.Roster is not { IsNamed: true, Version: 0 } || hello.Remembered is { Boot: > 0 };
+            return isUnseen && mayHaveServed;
         }
 
         return 2 * CountOutsider(hello) > roster.Membership.Voters.Count;

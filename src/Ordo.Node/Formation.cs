@@ -70,6 +70,9 @@ public sealed record Hello(
     /// <summary>A hash of the cluster name in the sender's configuration, or an empty ID if there is none.</summary>
     public Guid NameHash { get; init; }
 
+    /// <summary>Whether the sender has no cluster and is allowed to bootstrap one.</summary>
+    public bool MayBootstrap { get; init; }
+
     /// <summary>Whether the receiver dialed the sender. The receiver sets this; it is never sent.</summary>
     public bool IsResponse { get; init; }
 
@@ -222,6 +225,7 @@ public sealed class Formation
             IsListening = IsListening,
             HasLeader = Status.HasLeader,
             NameHash = _nameHash,
+            MayBootstrap = State == FormationState.Forming,
         };
 
     /// <summary>Ends the discovery period, in which an empty directory listens for an existing cluster.</summary>
@@ -297,6 +301,7 @@ public sealed class Formation
     /// </summary>
     /// <remarks>
     /// An emptied directory gets its mark again; it is known as an older copy by those who remember its starts.
+    /// <see cref="Bootstrapper"/> replaces half of the cluster ID, so that every bootstrap has its own.
     /// </remarks>
     public static DirectoryIdentity ByName(
         string name,

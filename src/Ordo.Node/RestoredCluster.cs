@@ -100,6 +100,7 @@ public static class RestoredCluster
     /// <param name="state">The state that was passed to <see cref="Begin"/>.</param>
     /// <param name="options">The options of the log.</param>
     /// <param name="random">Random bits for the member's first incarnation.</param>
+    /// <param name="predecessor">The ID of the cluster that the state comes from, or an empty ID.</param>
     /// <returns>The identity of the directory, which the caller must save.</returns>
     public static DirectoryIdentity WriteStorage(
         IDisk disk,
@@ -107,7 +108,8 @@ public static class RestoredCluster
         Roster roster,
         OrdoState state,
         WalOptions options,
-        uint random
+        uint random,
+        Guid predecessor = default
     )
     {
         var own = roster.Of(first)!;
@@ -116,7 +118,18 @@ public static class RestoredCluster
             .Open(disk, identity)
             .Save(index: 1, term: roster.IsCarried ? BeforeCarrier : 1, writer => state.Capture().Write(writer.Write));
         MemberStorage.Open(disk, identity, options, random).Dispose(); // Creates the log.
-        return new DirectoryIdentity(own.Id, own.Mark, roster) { Started = true };
+        return IdentityOf(first, roster, state, predecessor);
+    }
+
+    /// <summary>Returns the identity that <see cref="WriteStorage"/> returns for the same arguments.</summary>
+    public static DirectoryIdentity IdentityOf(MemberId first, Roster roster, OrdoState state, Guid predecessor)
+    {
+        var own = roster.Of(first)!;
+        return new DirectoryIdentity(own.Id, own.Mark, roster)
+        {
+            Started = true,
+            Origin = new ClusterOrigin(state.TimeMs, IsBootstrapped: false, predecessor),
+        };
     }
 
     /// <summary>Applies a command outside any log. <see cref="Begin"/> later forgets the origin that it uses.</summary>

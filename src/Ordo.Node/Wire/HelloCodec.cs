@@ -41,6 +41,7 @@ public static class HelloCodec
         writer.Bool(hello.IsListening);
         writer.Bool(hello.HasLeader);
         RosterCodec.WriteMark(writer, hello.NameHash);
+        writer.Bool(hello.MayBootstrap);
         FrameCodec.End(writer, start);
     }
 
@@ -98,6 +99,7 @@ public static class HelloCodec
             IsListening = reader.Bool(),
             HasLeader = reader.Bool(),
             NameHash = RosterCodec.ReadMark(ref reader),
+            MayBootstrap = reader.Bool(),
         };
 
         return kind == HelloKind && reader.IsComplete ? (hello, null) : (null, "The peer's greeting is malformed.");

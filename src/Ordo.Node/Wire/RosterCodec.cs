@@ -52,9 +52,11 @@ public static class RosterCodec
     {
         writer.Signed(origin.UnixMs);
         writer.Bool(origin.IsBootstrapped);
+        WriteMark(writer, origin.Predecessor);
     }
 
-    internal static ClusterOrigin ReadOrigin(ref ByteReader reader) => new(reader.Signed(), reader.Bool());
+    internal static ClusterOrigin ReadOrigin(ref ByteReader reader) =>
+        new(reader.Signed(), reader.Bool(), ReadMark(ref reader));
 
     /// <summary>
     /// The command of an entry that changes the members: the order reads its head, and members all of it.

@@ -280,7 +280,7 @@ internal static class RestoreCommand
             try
             {
                 var prepared = prepare();
-                restore.Write(new MemberId(Member), prepared.Roster, prepared.State);
+                restore.Write(new MemberId(Member), prepared.Roster, prepared.State, prepared.From);
                 if (Path is not null)
                 {
                     Cluster.Save(Path);

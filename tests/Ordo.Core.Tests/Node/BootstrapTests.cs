@@ -1,4 +1,5 @@
 using Ordo.Machine;
+using Ordo.State;
 
 namespace Ordo.Node.Tests;
 
@@ -174,12 +175,86 @@ public sealed class BootstrapTests
         _network.Grow(original: 3, size: 3, "orders");
         BootstrapInPartition([1, 2], configured: [1, 2, 3], "orders");
         _network.Settle();
-        Assert.All(_network.Running.Take(2), machine => Assert.Equal(FormationState.OldCopy, machine.State));
+        Assert.All(_network.Running.Take(2), machine => Assert.Equal(FormationState.Duplicate, machine.State));
 
         _network.StartEmpty(1, [1, 2, 3], "orders");
         _network.StartEmpty(2, [1, 2, 3], "orders");
         _network.Settle();
         Assert.All(_network.Running.Take(2), machine => Assert.Equal(FormationState.Emptied, machine.State));
+    }
+
+    /// <summary>One member of the first quorum loses its data and bootstraps with the members that never ran.</summary>
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Two_bootstraps_of_a_named_cluster_never_connect_and_the_newer_one_stops(int size)
+    {
+        var all = Enumerable.Range(1, size).ToArray();
+        var (kept, others) = (all[..(size / 2)], all[(size / 2)..]);
+        Array.ForEach([.. kept, others[0]], address => _network.StartEmpty(address, all, "orders"));
+        _network.Settle();
+        Assert.True(_network.Serves(_network[1]));
+        BootstrapInPartition(others, all, "orders");
+
+        var (older, newer) = (_network[1], _network[size]);
+        Assert.NotNull(_network.Receive(older, _network.HelloOf(newer, new MemberId(1))));
+        Assert.NotNull(_network.Receive(newer, _network.HelloOf(older, new MemberId(size))));
+        _network.Settle();
+        Assert.All(kept, address => Assert.Equal(FormationState.Formed, _network[address].State));
+        Assert.All(others, address => Assert.Equal(FormationState.Duplicate, _network[address].State));
+    }
+
+    [Fact]
+    public void A_named_cluster_that_no_peer_ever_joined_does_not_stop_the_one_that_serves()
+    {
+        int[] all = [1, 2, 3];
+        var first = _network.StartEmpty(1, all, "orders");
+        _network.EndListening(_network.StartEmpty(2, all, "orders"));
+        _network.DialAll();
+        _network.EndListening(first);
+        Assert.Equal(FormationState.Formed, first.State);
+
+        _network.Stop(1);
+        _network.StartEmpty(3, all, "orders");
+        _network.Settle();
+        _network.Restart(first);
+        _network.Settle();
+        Assert.All(_network.Running.Skip(1), machine => Assert.True(_network.Serves(machine)));
+
+        _network.StartEmpty(1, all, "orders");
+        _network.Settle();
+        Assert.True(_network.Serves(_network[1]));
+    }
+
+    [Fact]
+    public void A_named_cluster_does_not_wait_for_a_first_member_that_may_not_bootstrap()
+    {
+        int[] all = [1, 2, 3];
+        Array.ForEach(all, address => _network.StartEmpty(address, all, "orders", bootstrap: address > 1));
+        _network.Settle();
+        Assert.All(_network.Running.Skip(1), machine => Assert.True(_network.Serves(machine)));
+    }
+
+    [Fact]
+    public void Members_of_a_named_cluster_that_start_in_any_order_create_one_cluster()
+    {
+        foreach (var seed in TestSeed.Range(fixedCount: 200, variableCount: 20))
+        {
+            var random = new SeededRandom(seed);
+            var network = new BootstrapNetwork();
+            var all = Enumerable.Range(1, 2 + random.Below(4)).ToList();
+            foreach (var address in all.OrderBy(_ => random.NextBits()))
+            {
+                network.StartEmpty(address, all, "orders");
+                for (var steps = random.Below(30); steps > 0; steps--)
+                {
+                    TakeRandomStep(network, random);
+                }
+            }
+
+            network.Settle();
+            Assert.True(network.Running.All(network.Serves), $"Seed {seed}: a member does not serve.");
+        }
     }
 
     [Theory]
@@ -265,21 +340,33 @@ public sealed class BootstrapTests
         Assert.All(_network.Running, machine => Assert.Equal(FormationState.Formed, machine.State));
     }
 
-    [Fact]
-    public void A_restored_cluster_and_its_predecessor_do_not_stop_each_other()
+    [Theory]
+    [InlineData("", 0)]
+    [InlineData("orders", 0)]
+    [InlineData("", 3_600_000)]
+    [InlineData("orders", 3_600_000)]
+    public void A_restored_cluster_and_its_predecessor_do_not_stop_each_other(string name, long clockLagMs)
     {
-        _network.Grow(original: 3, size: 3);
-        var first = new MemberId(1);
-        var own = new Seat(first, Guid.NewGuid());
-        var roster = new Roster(Guid.NewGuid(), [own], Version: 1)
-            .With(new Seat(new MemberId(2), Guid.Empty, Votes: false))
-            .With(new Seat(new MemberId(3), Guid.Empty, Votes: false));
-        _network.Start(
-            new BootstrapNetwork.Machine(1, BootstrapNetwork.Ids([1, 2, 3]), bootstrap: true),
-            new DirectoryIdentity(first, own.Mark, roster)
-        );
+        var predecessor = _network.Grow(original: 3, size: 3, name);
+        StartRestored(predecessor.Cluster, _network.UnixMs - clockLagMs, name);
         _network.Settle();
         Assert.All(_network.Running, machine => Assert.True(_network.Serves(machine)));
+    }
+
+    [Fact]
+    public void A_restored_cluster_stops_a_cluster_that_was_bootstrapped_after_the_backup()
+    {
+        var predecessor = _network.Grow(original: 3, size: 3, "orders");
+        var backupMs = _network.UnixMs;
+        _network.Stop(1);
+        BootstrapInPartition([2, 3], configured: [1, 2, 3], "orders");
+
+        StartRestored(predecessor.Cluster, backupMs, "orders");
+        _network.Settle();
+        Assert.Equal(
+            [FormationState.Formed, FormationState.Duplicate, FormationState.Duplicate],
+            _network.Running.Select(machine => machine.State)
+        );
     }
 
     [Fact]
@@ -335,6 +422,23 @@ public sealed class BootstrapTests
         {
             network.Dial(machine, peers[random.Below(peers.Count)]);
         }
+    }
+
+    /// <summary>Starts member 1 of three from a backup whose last command has the given time.</summary>
+    private void StartRestored(Guid predecessor, long backupMs, string name)
+    {
+        var first = new MemberId(1);
+        var state = new OrdoState();
+        var command = new ByteWriter();
+        CommandCodec.Encode(command, new Origin(first, 1, 1), backupMs, session: null, new NextCommand("invoices"));
+        state.Apply(command.Written);
+
+        var now = DateTimeOffset.FromUnixTimeMilliseconds(_network.UnixMs);
+        var roster = RestoredCluster.Begin(state, first, [2, 3], isSecure: false, [], now);
+        _network.Start(
+            new BootstrapNetwork.Machine(1, BootstrapNetwork.Ids([1, 2, 3]), name, bootstrap: true),
+            RestoredCluster.IdentityOf(first, roster, state, predecessor)
+        );
     }
 
     /// <summary>Removes all other members from the cluster, and stops them.</summary>

@@ -22,7 +22,8 @@ public sealed class HelloCodecTests
     {
         var hello = Today with
         {
-            Origin = new ClusterOrigin(1_800_000_000_000, IsBootstrapped: true),
+            Origin = new ClusterOrigin(1_800_000_000_000, IsBootstrapped: true, Guid.NewGuid()),
+            MayBootstrap = true,
             FoundCluster = Guid.NewGuid(),
             IsListening = true,
             HasLeader = true,
