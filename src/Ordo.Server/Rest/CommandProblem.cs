@@ -50,7 +50,7 @@ internal static class CommandProblem
             ),
             CommandStatus.Restored when command is ReleaseCommand release => Conflict(
                 "restored",
-                $"'{release.Name}' may have issued numbers before the latest backup that the cluster does not know, so it stays fenced. "
+                $"'{release.Name}' may have issued numbers that this release does not cover, so it stays fenced. "
                     + $"State its last number with 'ordo seq release --above {release.Name}=NUMBER'. For a period that never issued any, state its number with the ID 0. "
                     + $"If the whole sequence never issued any, use --never-used {release.Name}."
             ),

@@ -54,7 +54,7 @@ internal sealed class FenceTable(ContentHash content)
     public bool HasInherited(string name) =>
         PeriodsOf(name).Append(Find(name)).Any(fence => fence.State == FenceState.Inherited);
 
-    /// <summary>Fences a name that has no sequence, until its last number is stated.</summary>
+    /// <summary>Fences a name until its last number is stated.</summary>
     public void RequireLastNumber(string name, long backupMs) =>
         Put(new Fence(name, Period: null, FenceState.Inherited, backupMs));
 

@@ -158,6 +158,12 @@ public sealed partial class SequenceTable : IStateFeature
             return full;
         }
 
+        // This sequence does not continue where the backup ended, so skipping IDs must not release its name.
+        if (Fences.Contains(name) && Fences.Find(name) is { State: FenceState.Fenced } fence)
+        {
+            Fences.RequireLastNumber(name, fence.BackupMs);
+        }
+
         var added = Create(name, request.Start, request.Step, retentionMs, now, out var removed);
         return Shown(CommandStatus.Ok, added.Row) with { First = removed };
     }

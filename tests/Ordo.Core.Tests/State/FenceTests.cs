@@ -35,6 +35,28 @@ public sealed class FenceTests
         Assert.Equal("INV-202611-001", Issue(November));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Skipping_IDs_does_not_release_a_sequence_that_was_created_after_the_restore(bool isRemovedInBackup)
+    {
+        var remove = new RemoveSequenceCommand("ids");
+        if (isRemovedInBackup)
+        {
+            Apply(remove);
+        }
+
+        Restore();
+        Apply(remove);
+        Apply(new CreateSequenceCommand("ids"));
+
+        Apply(new ReleaseCommand("", Advance: 2));
+        Assert.Equal(Fenced, Next("ids"));
+
+        Apply(new ReleaseCommand("ids", Above: 12));
+        Assert.Equal("13", Next("ids"));
+    }
+
     [Fact]
     public void Reopening_a_period_does_not_release_it()
     {
