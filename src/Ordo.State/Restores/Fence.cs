@@ -13,8 +13,8 @@ public enum FenceState : byte
     Fenced = 1,
 
     /// <summary>
-    /// The backup already contained this fence, from an earlier restore, or a stated last ID was removed with its
-    /// sequence. A statement about the time after the latest backup does not lift it.
+    /// Only a last number lifts this fence. The backup already contained it, from an earlier restore, or the sequence
+    /// has since been removed or created, so that it no longer continues where the backup ended.
     /// </summary>
     Inherited = 2,
 }
