@@ -7,7 +7,12 @@ namespace Ordo.Simulation;
 /// fastest monotonic clock of a member, and without faults hardly slower. It may stand still meanwhile: then things
 /// live longer. A member alone has no other clock than its own, and is not judged by how fast it gets older.
 /// </summary>
-internal sealed class AgeKeepsPace(int members)
+/// <param name="members">The number of members.</param>
+/// <param name="isRestored">
+/// Whether the cluster is restored. Faults then strike before its first commit, so the first command can take effect
+/// seconds after it got its time. The pace is therefore measured from the start of the run.
+/// </param>
+internal sealed class AgeKeepsPace(int members, bool isRestored = false)
 {
     private const double Fastest = 1.2;
     private const long SlackMs = 2000;
@@ -21,7 +26,7 @@ internal sealed class AgeKeepsPace(int members)
     public void Executed(Instant now, long ageMs)
     {
         _last = (now, ageMs);
-        _first ??= _last;
+        _first ??= (isRestored ? default : now, ageMs);
         _calm ??= now >= _calmFrom ? _last : null;
         var (start, startMs) = _first.Value;
         if (members > 1 && ageMs - startMs > (Fastest * (now - start).TotalMilliseconds) + SlackMs)

@@ -32,7 +32,7 @@ internal sealed class Checks
         _keepLog = keepLog;
         Flushed = new FlushedOnMajority();
         Members = new OneMembership(restored?.Roster.Membership ?? new Membership(members));
-        Age = new AgeKeepsPace(members.Count);
+        Age = new AgeKeepsPace(members.Count, isRestored: restored is not null);
         Pages = new SameMessages(Offsets);
         Replicas = new EqualReplicas(Offsets);
         States.Measure(_measure.Hash);
