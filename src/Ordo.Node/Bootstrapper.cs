@@ -109,7 +109,7 @@ internal sealed class Bootstrapper
             _unreachable.Add(peer);
             if (_named is not null)
             {
-                _readyPeers.Remove(peer); // Nobody waits for it to create the cluster.
+                _readyPeers.Remove(peer); // No member waits for it to create the cluster.
             }
         }
     }

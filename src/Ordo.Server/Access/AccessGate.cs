@@ -28,7 +28,7 @@ internal sealed class AccessGate(MemberHost host, string firstAdmin, TimeSpan de
 
     /// <summary>The users that this member has applied. Empty means that every client may do everything.</summary>
     /// <remarks>
-    /// Until the first admin is created, the configured token stands in for it, so that an operator can see the status
+    /// Until the first admin is created, the configured token is accepted, so that an operator can see the status
     /// of a cluster that has no quorum yet. It has no valid principal and cannot send commands.
     /// </remarks>
     public IReadOnlyList<AccessUser> Users => host.Users is { Count: > 0 } users ? users : _configuredUsers;

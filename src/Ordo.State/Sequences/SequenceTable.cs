@@ -440,7 +440,7 @@ public sealed partial class SequenceTable : IStateFeature
     }
 
     /// <summary>
-    /// Adds a sequence, for which there is room. If removed names use that capacity, one of them is forgotten.
+    /// Adds a sequence that fits the quota. If removed names use that capacity, one of them is forgotten.
     /// </summary>
     private Sequence Add(in SequenceView row)
     {

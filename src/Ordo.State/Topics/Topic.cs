@@ -115,7 +115,7 @@ internal sealed record Checkpoint(ulong Upload, long Offset)
 }
 
 /// <summary>
-/// A topic as it stands in the image. Its ID comes from <see cref="TopicIds"/>.
+/// The snapshot record of a topic. Its ID comes from <see cref="TopicIds"/>.
 /// </summary>
 /// <param name="First">
 /// The first message that is kept, or the next one that comes: a publication alone does not change it.
