@@ -1,5 +1,6 @@
 using System;
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Ordo.Machine;
@@ -25,11 +26,12 @@ public sealed class ByteWriter(int capacity = 256)
     /// <summary>
     /// Makes room for <paramref name="count"/> bytes and hands them out to be filled; they count as written.
     /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public Span<byte> Take(int count)
     {
         if (_bytes.Length - Length < count)
         {
-            Array.Resize(ref _bytes, Math.Max(_bytes.Length * 2, Length + count));
+            Grow(count);
         }
 
         var span = _bytes.AsSpan(Length, count);
@@ -48,6 +50,12 @@ public sealed class ByteWriter(int capacity = 256)
     /// <summary>Writes an unsigned number in 1 to 10 bytes (LEB128): small numbers are short.</summary>
     public void Var(ulong value)
     {
+        if (value < 0x80)
+        {
+            Byte((byte)value);
+            return;
+        }
+
         const int longest = 10;
         var bytes = Take(longest);
         var count = 0;
@@ -82,4 +90,7 @@ public sealed class ByteWriter(int capacity = 256)
     }
 
     public byte[] ToArray() => Written.ToArray();
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void Grow(int count) => Array.Resize(ref _bytes, Math.Max(_bytes.Length * 2, Length + count));
 }

@@ -1,5 +1,7 @@
 using System;
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics.X86;
 
 namespace Ordo.Machine;
 
@@ -23,18 +25,38 @@ public static class Hash64
             rest = rest[8..];
         }
 
-        ulong last = 0;
-        for (var i = 0; i < rest.Length; i++)
-        {
-            last |= (ulong)rest[i] << (8 * i);
-        }
-
-        hash = Fold(hash ^ last, First);
+        hash = Fold(hash ^ ReadTail(bytes, rest.Length), First);
         return Fold(hash ^ (ulong)bytes.Length, Second);
     }
 
+    /// <summary>Reads the last 0 to 7 bytes as a little-endian number.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static ulong ReadTail(ReadOnlySpan<byte> bytes, int count)
+    {
+        if (count > 0 && bytes.Length >= 8)
+        {
+            return BinaryPrimitives.ReadUInt64LittleEndian(bytes[^8..]) >> (8 * (8 - count));
+        }
+
+        ulong tail = 0;
+        for (var i = 0; i < count; i++)
+        {
+            tail |= (ulong)bytes[i] << (8 * i);
+        }
+
+        return tail;
+    }
+
+    /// <summary>Combines the two halves of the 128-bit product.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong Fold(ulong a, ulong b)
     {
+        if (Bmi2.X64.IsSupported)
+        {
+            // Math.BigMul returns the low half through memory on x64, which delays every following step.
+            return Bmi2.X64.MultiplyNoFlags(a, b) ^ (a * b);
+        }
+
         var high = Math.BigMul(a, b, out var low);
         return high ^ low;
     }

@@ -86,6 +86,11 @@ internal sealed class Session(SessionRow row)
     /// <summary>Where the number stands, or would stand. Most often it is the highest.</summary>
     private int IndexOf(ulong number)
     {
+        if (_answers.Count == 0 || HighestKept < number)
+        {
+            return _answers.Count;
+        }
+
         int low = 0,
             high = _answers.Count;
         while (low < high)
