@@ -318,6 +318,7 @@ public sealed partial class RegisterTable : IStateFeature
     /// </summary>
     internal CommandStatus Release(ReleaseCommand release, Moment now) =>
         _sequences.Find(release.Name) is not { } sequence ? CommandStatus.NotFound
+        : _sequences.IsFenceTableFullFor(release.Name) ? CommandStatus.SequencesFull
         : sequence.Register is { } register ? GoAbove(register, release.Numbers, now)
         : CommandStatus.NoRegister;
 

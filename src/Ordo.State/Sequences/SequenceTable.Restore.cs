@@ -54,6 +54,11 @@ public sealed partial class SequenceTable
             return CommandStatus.Restored;
         }
 
+        if (IsFenceTableFullFor(release.Name))
+        {
+            return CommandStatus.SequencesFull;
+        }
+
         return Find(release.Name) switch
         {
             null => ReleaseMissing(release, now),
@@ -61,6 +66,14 @@ public sealed partial class SequenceTable
             var sequence => ReleasePlain(sequence, release),
         };
     }
+
+    /// <summary>Whether releasing a name would add an entry to a fence table that has reached its limit.</summary>
+    /// <remarks>
+    /// While unknown names are fenced, every released name needs an entry, which outlives its sequence. The limit leaves
+    /// space for a full backup and as many names again. Allowing new names removes the released entries.
+    /// </remarks>
+    internal bool IsFenceTableFullFor(string name) =>
+        Fences.Find(name).IsActive && !Fences.Contains(name) && Fences.NameCount > 2 * _limits.MaxSequences;
 
     /// <summary>Whether this state shows that a name has issued a number.</summary>
     private bool HasIssued(string name) =>
@@ -195,10 +208,6 @@ public sealed partial class SequenceTable
                     AssumedAfterMs = assumedAfterMs,
                 }
             );
-        }
-        else if (Fences.Find(name).IsActive && !Fences.Contains(name) && Fences.NameCount > _limits.MaxSequences)
-        {
-            return CommandStatus.SequencesFull; // Otherwise names without a sequence could grow the table forever.
         }
 
         Fences.ReleaseSequence(name);

@@ -271,6 +271,27 @@ public sealed class FenceTests
         Assert.Equal("INV-202611-001", Issue(November));
     }
 
+    [Fact]
+    public void Releasing_and_removing_new_sequences_cannot_grow_the_fence_table_without_limit()
+    {
+        var state = new OrdoState(new StateLimits { MaxSequences = 4 });
+        state.BeginAnew([1, 2, 3], 1_800_000_000_000);
+        var driver = new Driver(state);
+        CommandStatus CreateReleaseAndRemove(int number)
+        {
+            driver.Apply(new CreateSequenceCommand($"s{number}"));
+            var status = driver.Apply(new ReleaseCommand($"s{number}", Above: 5)).Status;
+            driver.Apply(new RemoveSequenceCommand($"s{number}"));
+            return status;
+        }
+
+        Assert.All(Enumerable.Range(1, 8), number => Assert.Equal(CommandStatus.Ok, CreateReleaseAndRemove(number)));
+        Assert.Equal(CommandStatus.SequencesFull, CreateReleaseAndRemove(9));
+
+        driver.Apply(AllowNewNames);
+        Assert.Equal(CommandStatus.Ok, CreateReleaseAndRemove(10));
+    }
+
     private static CreateRegisterCommand Monthly(string name) =>
         new(name, "INV-{yyyy}{MM}-{id:000}", new PeriodRule(PeriodKind.Month));
 
