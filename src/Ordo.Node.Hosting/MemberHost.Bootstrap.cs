@@ -60,7 +60,8 @@ public sealed partial class MemberHost
     private void UpdateStatus()
     {
         var hasLeader = _view is { Leader.IsNone: false } && _formation.State == FormationState.Formed;
-        _formation.Status = new LocalStatus(_time.GetUtcNow().ToUnixTimeMilliseconds(), hasLeader, _notes);
+        var isLogEmpty = _view is { LastIndex.Value: 0 };
+        _formation.Status = new LocalStatus(_time.GetUtcNow().ToUnixTimeMilliseconds(), hasLeader, _notes, isLogEmpty);
     }
 
     /// <summary>Stops serving and closes all peer connections, so that new handshakes stop the peers.</summary>
@@ -120,6 +121,12 @@ public sealed partial class MemberHost
     {
         lock (_formationLock)
         {
+            if (_formation.IsWaitingForLeader)
+            {
+                return "The cluster has already been bootstrapped, and this member can join only while it has a leader. "
+                    + "Start a quorum of the members that have run before.";
+            }
+
             var reason = _formation.IsListening
                 ? "this member first listens for an existing cluster. Retry after a moment."
                 : "this member waits for its peers. Each must run with an empty data directory and the same TLS "

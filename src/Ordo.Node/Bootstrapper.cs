@@ -56,6 +56,16 @@ internal sealed class Bootstrapper
     public IEnumerable<MemberId> NotReady =>
         _members.Where(member => member != _empty.Member && !_readyPeers.ContainsKey(member));
 
+    /// <summary>Whether this member's named cluster has been in use, but no peer knows a leader now.</summary>
+    /// <remarks>
+    /// An empty directory must not join in this state. It could belong to a member that acknowledged commands and then
+    /// lost its data, while every peer that remembers this is down. Its vote would elect a peer that lacks those
+    /// commands. A leader that was elected without this member has all of them.
+    /// </remarks>
+    public bool IsWaitingForLeader =>
+        _readyPeers.Values.Any(peer => peer is { Roster: not null, IsLogEmpty: false })
+        && !_readyPeers.Values.Any(peer => peer.HasLeader);
+
     /// <summary>Whether the sender of a handshake belongs to an existing cluster that rules out a bootstrap.</summary>
     /// <remarks>
     /// A member may join its own named cluster late, but only once. If that cluster remembers or has replaced the
@@ -154,7 +164,7 @@ internal sealed class Bootstrapper
         if (existing is not null)
         {
             // With a leader the bootstrap is over, and this member joins late.
-            return mayStart || existing.HasLeader
+            return existing.HasLeader || (mayStart && !IsWaitingForLeader)
                 ? named with
                 {
                     Roster = existing.Roster,

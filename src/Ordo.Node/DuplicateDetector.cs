@@ -17,7 +17,13 @@ public readonly record struct ClusterOrigin(long UnixMs, bool IsBootstrapped, Gu
 /// <param name="UnixMs">The wall-clock time in Unix milliseconds.</param>
 /// <param name="HasLeader">Whether the member knows a leader, which implies that its cluster has a quorum.</param>
 /// <param name="Notes">What the member remembers of its peers, or null until it has read its log.</param>
-public readonly record struct LocalStatus(long UnixMs, bool HasLeader = false, MemberNotes? Notes = null);
+/// <param name="IsLogEmpty">Whether the member has read its log and no leader has ever added an entry to it.</param>
+public readonly record struct LocalStatus(
+    long UnixMs,
+    bool HasLeader = false,
+    MemberNotes? Notes = null,
+    bool IsLogEmpty = false
+);
 
 /// <summary>
 /// Decides whether this member's cluster was bootstrapped beside an existing one that was unreachable at the time.

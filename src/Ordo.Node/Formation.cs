@@ -67,6 +67,9 @@ public sealed record Hello(
     /// <summary>Whether the sender knows a leader of its cluster.</summary>
     public bool HasLeader { get; init; }
 
+    /// <summary>The sender's <see cref="LocalStatus.IsLogEmpty"/>.</summary>
+    public bool IsLogEmpty { get; init; }
+
     /// <summary>A hash of the cluster name in the sender's configuration, or an empty ID if there is none.</summary>
     public Guid NameHash { get; init; }
 
@@ -200,6 +203,9 @@ public sealed class Formation
     /// <summary>The configured members that are not known to be ready for a bootstrap.</summary>
     public IEnumerable<MemberId> NotReady => _bootstrapper.NotReady;
 
+    /// <inheritdoc cref="Bootstrapper.IsWaitingForLeader"/>
+    public bool IsWaitingForLeader => _bootstrapper.IsWaitingForLeader;
+
     /// <summary>The status of the member. The caller updates it before a handshake and before a start.</summary>
     public LocalStatus Status { get; set; }
 
@@ -224,6 +230,7 @@ public sealed class Formation
             FoundCluster = FoundCluster,
             IsListening = IsListening,
             HasLeader = Status.HasLeader,
+            IsLogEmpty = Status.IsLogEmpty,
             NameHash = _nameHash,
             MayBootstrap = State == FormationState.Forming,
         };

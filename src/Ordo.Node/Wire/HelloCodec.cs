@@ -11,7 +11,7 @@ namespace Ordo.Node.Wire;
 public static class HelloCodec
 {
     /// <summary>The version of the peer protocol. Members with different versions do not connect.</summary>
-    public const byte Version = 8;
+    public const byte Version = 9;
 
     public const int MaxBytes = 16 * 1024;
     private const byte HelloKind = 1;
@@ -40,6 +40,7 @@ public static class HelloCodec
         RosterCodec.WriteMark(writer, hello.FoundCluster);
         writer.Bool(hello.IsListening);
         writer.Bool(hello.HasLeader);
+        writer.Bool(hello.IsLogEmpty);
         RosterCodec.WriteMark(writer, hello.NameHash);
         writer.Bool(hello.MayBootstrap);
         FrameCodec.End(writer, start);
@@ -98,6 +99,7 @@ public static class HelloCodec
             FoundCluster = RosterCodec.ReadMark(ref reader),
             IsListening = reader.Bool(),
             HasLeader = reader.Bool(),
+            IsLogEmpty = reader.Bool(),
             NameHash = RosterCodec.ReadMark(ref reader),
             MayBootstrap = reader.Bool(),
         };

@@ -178,8 +178,13 @@ internal sealed class BootstrapNetwork
     private bool CanReach(Machine one, Machine other) =>
         Isolated.Contains(one.Address) == Isolated.Contains(other.Address);
 
-    private void UpdateStatus(Machine machine) =>
-        machine.Formation.Status = new LocalStatus(UnixMs, Serves(machine), machine.IsOpen ? machine.Notes : null);
+    private void UpdateStatus(Machine machine)
+    {
+        var hasLeader = Serves(machine);
+        machine.HasLogEntries |= hasLeader;
+        var notes = machine.IsOpen ? machine.Notes : null;
+        machine.Formation.Status = new LocalStatus(UnixMs, hasLeader, notes, IsLogEmpty: !machine.HasLogEntries);
+    }
 
     private void OpenLog(Machine machine)
     {
@@ -203,6 +208,7 @@ internal sealed class BootstrapNetwork
         public bool Bootstrap => bootstrap;
         public Formation Formation { get; set; } = null!;
         public MemberNotes Notes { get; set; } = MemberNotes.None;
+        public bool HasLogEntries { get; set; }
         public FormationState State => Formation.State;
         public bool IsOpen => Formation.FlushedRecord > 0;
 

@@ -150,6 +150,32 @@ public sealed class BootstrapTests
     }
 
     [Fact]
+    public void An_empty_directory_does_not_complete_the_quorum_of_a_named_cluster_that_has_been_in_use()
+    {
+        int[] all = [1, 2, 3];
+        _network.StartEmpty(1, all, "orders");
+        _network.StartEmpty(2, all, "orders");
+        _network.Settle();
+
+        // Member 3 joins through member 1 and gets only the start of the log. It never meets member 2.
+        var outdated = _network.StartEmpty(3, all, "orders");
+        _network.Dial(outdated, new MemberId(1));
+        Assert.Equal(FormationState.Formed, outdated.State);
+        outdated.HasLogEntries = true;
+
+        var current = _network.Stop(1);
+        var wiped = _network.StartEmpty(2, all, "orders");
+        _network.Settle();
+        Assert.False(_network.Serves(outdated));
+        Assert.True(wiped.Formation.IsWaitingForLeader);
+
+        _network.Restart(current);
+        _network.Settle();
+        Assert.True(_network.Serves(outdated));
+        Assert.False(_network.Serves(wiped));
+    }
+
+    [Fact]
     public void A_named_cluster_waits_for_a_reachable_peer_whose_state_is_unknown()
     {
         _network.Grow(original: 3, size: 3, "orders");

@@ -119,8 +119,8 @@ public sealed class MessageCodecTests
         HelloCodec.Write(writer, new Hello(new MemberId(1), new MemberId(2), Guid.NewGuid(), Roster: null));
         var payload = writer.ToArray()[FrameCodec.HeaderBytes..];
         Assert.Null(HelloCodec.Read(payload).Refusal);
-        payload[4] = 9;
-        Assert.Contains("version 9", HelloCodec.Read(payload).Refusal, StringComparison.Ordinal);
+        payload[4] = 99;
+        Assert.Contains("version 99", HelloCodec.Read(payload).Refusal, StringComparison.Ordinal);
     }
 
     private static byte[] Noise(SeededRandom random)

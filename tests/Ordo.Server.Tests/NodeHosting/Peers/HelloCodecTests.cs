@@ -27,6 +27,7 @@ public sealed class HelloCodecTests
             FoundCluster = Guid.NewGuid(),
             IsListening = true,
             HasLeader = true,
+            IsLogEmpty = true,
             NameHash = Guid.NewGuid(),
         };
         Assert.Equal((hello, null), Sent(hello with { IsAuthenticated = true, IsResponse = true }));
