@@ -1,0 +1,160 @@
+using Ordo.CommandLine;
+using Ordo.Machine;
+using Ordo.Storage;
+
+namespace Ordo.Classics.Hosting;
+
+/// <summary>Stores the records of one node in a write-ahead log. Each batch of records is written atomically.</summary>
+/// <remarks>
+/// A batch can be larger than a log record, so it is split into chunks. The first byte of a chunk says where it belongs.
+/// Recovery ignores a batch whose last chunk is missing, because nothing that depends on it has been sent.
+/// </remarks>
+internal sealed class Journal : IDisposable
+{
+    private const int ChunkBytes = 60 * 1024;
+
+    /// <summary>Segments are small, because one process may host hundreds of nodes.</summary>
+    private static readonly WalOptions Options = new()
+    {
+        SegmentBytes = 256 * 1024,
+        MaxPayloadBytes = ChunkBytes + 1,
+        ReserveBytes = 0,
+    };
+
+    private readonly StorageLock _lock;
+    private readonly WriteAheadLog _log;
+    private readonly ByteWriter _batch = new();
+    private readonly ByteWriter _chunk = new();
+
+    private Journal(StorageLock directoryLock, WriteAheadLog log) => (_lock, _log) = (directoryLock, log);
+
+    [Flags]
+    private enum ChunkKinds : byte
+    {
+        None = 0,
+        First = 1,
+        Last = 2,
+        ReplacesRecords = 4,
+    }
+
+    /// <summary>Opens or creates the journal in a directory, and locks the directory.</summary>
+    /// <param name="directory">The node's own directory.</param>
+    /// <param name="records">The records that were persisted so far, in order. Empty for a new directory.</param>
+    /// <exception cref="CommandException">The directory is in use, damaged or inaccessible.</exception>
+    public static Journal Open(string directory, out IReadOnlyList<byte[]> records)
+    {
+        try
+        {
+            return Open(PosixDisk.CreateDirectory(directory), out records);
+        }
+        catch (DirectoryLockedException)
+        {
+            throw new CommandException(
+                $"The data directory {directory} is in use by another process. Stop it, or use another directory."
+            );
+        }
+        catch (Exception error) when (error is StorageException or IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException($"Cannot open the data directory {directory}: {error.Message}");
+        }
+    }
+
+    internal static Journal Open(IDisk disk, out IReadOnlyList<byte[]> records)
+    {
+        var directoryLock = StorageLock.Take(disk);
+        try
+        {
+            List<byte[]> recovered = [];
+            ByteWriter? batch = null;
+            var identity = new LogIdentity(Guid.Empty, new MemberId(1));
+            var log = WriteAheadLog.Open(disk, identity, Options, (_, _, chunk) =>
+                Recover(chunk.Span, ref batch, recovered)
+            );
+            records = recovered;
+            return new Journal(directoryLock, log);
+        }
+        catch
+        {
+            directoryLock.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Writes a batch and returns once it is durable.</summary>
+    /// <param name="records">The records of the batch.</param>
+    /// <param name="replacesRecords">Whether all earlier records are discarded.</param>
+    /// <exception cref="IOException">The disk is full or has failed. The node must stop.</exception>
+    public void Write(IReadOnlyList<byte[]> records, bool replacesRecords)
+    {
+        _batch.Clear();
+        foreach (var record in records)
+        {
+            _batch.Blob(record);
+        }
+
+        var remaining = _batch.Written;
+        var kind = ChunkKinds.First | (replacesRecords ? ChunkKinds.ReplacesRecords : ChunkKinds.None);
+        var firstSegment = WriteChunk(ref remaining, kind).Generation;
+        while (!remaining.IsEmpty)
+        {
+            WriteChunk(ref remaining, kind & ~ChunkKinds.First);
+        }
+
+        if (replacesRecords)
+        {
+            _log.ReleaseBefore(firstSegment);
+        }
+    }
+
+    public void Dispose()
+    {
+        _log.Dispose();
+        _lock.Dispose();
+    }
+
+    /// <param name="batch">The chunks of the current batch, or null if its first chunk has not been seen.</param>
+    private static void Recover(ReadOnlySpan<byte> chunk, ref ByteWriter? batch, List<byte[]> records)
+    {
+        var kind = (ChunkKinds)chunk[0];
+        if (kind.HasFlag(ChunkKinds.First))
+        {
+            batch = new ByteWriter();
+        }
+
+        if (batch is null)
+        {
+            return; // The start of this batch was in a released segment, so a later batch replaces it.
+        }
+
+        batch.Raw(chunk[1..]);
+        if (!kind.HasFlag(ChunkKinds.Last))
+        {
+            return;
+        }
+
+        if (kind.HasFlag(ChunkKinds.ReplacesRecords))
+        {
+            records.Clear();
+        }
+
+        var reader = new ByteReader(batch.Written);
+        while (reader is { Remaining: > 0, Failed: false })
+        {
+            records.Add(reader.Blob().ToArray());
+        }
+
+        batch = null;
+    }
+
+    private WalPosition WriteChunk(ref ReadOnlySpan<byte> remaining, ChunkKinds kind)
+    {
+        var length = Math.Min(remaining.Length, ChunkBytes);
+        WriteAheadLog.StartRecord(_chunk);
+        _chunk.Byte((byte)(length == remaining.Length ? kind | ChunkKinds.Last : kind));
+        _chunk.Raw(remaining[..length]);
+        remaining = remaining[length..];
+        var position = _log.Write(_chunk);
+        _log.Flush();
+        return position;
+    }
+}

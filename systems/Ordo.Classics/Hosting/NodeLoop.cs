@@ -1,0 +1,109 @@
+using System.Diagnostics;
+using System.Threading.Channels;
+using Ordo.Classics.Machine;
+using Ordo.CommandLine;
+using Ordo.Machine;
+using Ordo.Storage;
+
+namespace Ordo.Classics.Hosting;
+
+/// <summary>The event loop that owns one node. Network code posts inputs to it and sends what the node produces.</summary>
+/// <remarks>
+/// The loop handles all waiting inputs as one batch, so that one flush covers all of them (group commit).
+/// </remarks>
+/// <param name="node">The state machine.</param>
+/// <param name="journal">Stores the node's records.</param>
+/// <param name="send">Queues a message for the network. It runs on the loop and must not block.</param>
+/// <param name="print">Prints a console line. It runs on the loop and must not block.</param>
+internal sealed class NodeLoop<TMessage>(
+    INode<TMessage> node,
+    Journal journal,
+    Action<Address, TMessage> send,
+    Action<string> print
+)
+{
+    private const int MaxWaitingInputs = 4096;
+
+    /// <summary>A timer cannot be set arbitrarily far ahead. Waking early is harmless.</summary>
+    private static readonly TimeSpan MaxSleep = TimeSpan.FromHours(1);
+
+    private readonly Channel<Action<Instant>> _inputs = Channel.CreateBounded<Action<Instant>>(
+        new BoundedChannelOptions(MaxWaitingInputs) { SingleReader = true }
+    );
+    private readonly Effects<TMessage> _effects = new();
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
+    private Instant _timerDueAt = Instant.Forever;
+
+    private Instant Now => default(Instant) + Stopwatch.GetElapsedTime(_startedAt);
+
+    /// <summary>Posts a message to the node. It waits while the queue is full.</summary>
+    public ValueTask ReceiveAsync(Address from, TMessage message, CancellationToken cancellation) =>
+        _inputs.Writer.WriteAsync(now => node.Receive(from, message, now, _effects), cancellation);
+
+    /// <summary>Reports a connection that broke or could not be opened. It waits while the queue is full.</summary>
+    public ValueTask OnDisconnectedAsync(Address peer, CancellationToken cancellation) =>
+        _inputs.Writer.WriteAsync(now => node.OnDisconnected(peer, now, _effects), cancellation);
+
+    /// <summary>Runs the node until it is canceled.</summary>
+    /// <exception cref="CommandException">The node's records could not be written.</exception>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        // If the queue is full, the wake-up is not needed: every batch ends with a look at the node's timeout.
+        await using var timer = new Timer(_ => _inputs.Writer.TryWrite(_ => _timerDueAt = Instant.Forever));
+        node.Start(Now, _effects);
+        while (true)
+        {
+            if (node.NextTick <= Now)
+            {
+                node.Tick(Now, _effects);
+            }
+
+            ApplyEffects();
+            SetTimer(timer);
+            await _inputs.Reader.WaitToReadAsync(stop);
+            for (var count = 0; count < MaxWaitingInputs && _inputs.Reader.TryRead(out var input); count++)
+            {
+                input(Now);
+            }
+        }
+    }
+
+    private void ApplyEffects()
+    {
+        if (_effects.Records.Count > 0 || _effects.ReplacesRecords)
+        {
+            try
+            {
+                journal.Write(_effects.Records, _effects.ReplacesRecords);
+            }
+            catch (Exception error) when (error is IOException or LogBrokenException)
+            {
+                throw new CommandException($"The server stops, because it cannot write its state: {error.Message}");
+            }
+        }
+
+        foreach (var line in _effects.Lines)
+        {
+            print(line);
+        }
+
+        foreach (var (to, message) in _effects.Messages)
+        {
+            send(to, message);
+        }
+
+        _effects.Clear();
+    }
+
+    private void SetTimer(Timer timer)
+    {
+        var now = Now;
+        var dueAt = Instant.Min(node.NextTick, now + MaxSleep);
+        if (dueAt < _timerDueAt || _timerDueAt <= now)
+        {
+            _timerDueAt = dueAt;
+            var milliseconds = Math.Ceiling((Instant.Max(dueAt, now) - now).TotalMilliseconds);
+            timer.Change(TimeSpan.FromMilliseconds(milliseconds), Timeout.InfiniteTimeSpan);
+        }
+    }
+}

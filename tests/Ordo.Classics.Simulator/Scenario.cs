@@ -1,0 +1,21 @@
+namespace Ordo.Classics.Simulator;
+
+/// <summary>One algorithm together with its workload and its checkers.</summary>
+/// <param name="Name">The name on the command line.</param>
+/// <param name="Run">
+/// Simulates one seed and writes a trace if it gets a writer. It throws an <see cref="InvariantViolationException"/> if
+/// a checker fails.
+/// </param>
+internal sealed record Scenario(string Name, Action<ulong, TextWriter?> Run)
+{
+    public static IReadOnlyList<Scenario> All { get; } = [];
+}
+
+/// <summary>A checker has found a violation.</summary>
+/// <param name="invariant">The name of the invariant.</param>
+/// <param name="details">What was observed.</param>
+internal sealed class InvariantViolationException(string invariant, string details)
+    : Exception($"{invariant}: {details}")
+{
+    public string Invariant { get; } = invariant;
+}
