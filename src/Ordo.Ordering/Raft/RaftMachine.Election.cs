@@ -184,7 +184,11 @@ public sealed partial class RaftMachine
         }
 
         ResetReads();
-        _log.Append(new Entry(_log.Last + 1, Term, EntryKind.NoOp, default));
+        if (!_options.SkipNoOpWhenCommitted || CommitIndex < _log.Last)
+        {
+            _log.Append(new Entry(_log.Last + 1, Term, EntryKind.NoOp, default));
+        }
+
         _termStart = _log.Last;
     }
 

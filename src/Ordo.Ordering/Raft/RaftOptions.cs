@@ -53,6 +53,16 @@ public sealed record RaftOptions
     public bool FollowersForget { get; init; }
 
     /// <summary>
+    /// A new leader that knows its whole log to be committed appends no no-op entry. Default off.
+    /// </summary>
+    /// <remarks>
+    /// The no-op commits the entries of earlier terms (paper §5.4.2 and §8), and such a leader has none to commit. Use
+    /// this only with a fixed set of voters: a configuration change is safe only after the leader has committed an
+    /// entry of its own term.
+    /// </remarks>
+    public bool SkipNoOpWhenCommitted { get; init; }
+
+    /// <summary>
     /// The most bytes of entries in one append message; one larger entry travels alone. Default 512 KiB.
     /// </summary>
     public int MaxAppendBytes { get; init; } = 512 * 1024;
