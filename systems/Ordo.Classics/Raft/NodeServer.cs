@@ -62,7 +62,7 @@ internal sealed class NodeServer : IAsyncDisposable
 
     /// <summary>Serves until told to stop.</summary>
     /// <exception cref="CommandException">
-    /// The port cannot be listened on, or the servers have forgotten too much to agree.
+    /// The port cannot be listened on, or a Raft invariant is broken.
     /// </exception>
     public async Task RunAsync(CancellationToken stop)
     {
@@ -76,7 +76,7 @@ internal sealed class NodeServer : IAsyncDisposable
         lock (_gate)
         {
             _print($"The server starts at {Self.Address}");
-            _machine = new NodeMachine(_config, _self, _print, (ulong)Random.Shared.NextInt64(), Now);
+            _machine = new NodeMachine(_config, _self, _print, ErrorLine.Tell, (ulong)Random.Shared.NextInt64(), Now);
             SetTimer();
         }
 
@@ -104,13 +104,11 @@ internal sealed class NodeServer : IAsyncDisposable
             {
                 result = turn(_machine, Now);
             }
-            catch (OrderInvariantException)
+            catch (OrderInvariantException failure)
             {
                 _machine = null;
                 _ended.TrySetException(
-                    new CommandException(
-                        "the servers have forgotten too much to agree, since they keep nothing when they end: start all of them anew."
-                    )
+                    new CommandException($"A Raft invariant is broken: {failure.Message} Restart all servers.")
                 );
                 throw new RpcException(new Status(StatusCode.Unavailable, "The server ends."));
             }
@@ -163,6 +161,11 @@ internal sealed class NodeServer : IAsyncDisposable
     /// </summary>
     public async Task<SetValResponse> SetAsync(SetValRequest request)
     {
+        if (request.Key == RaftWire.NoOpKey)
+        {
+            throw new RpcException(new Status(StatusCode.InvalidArgument, "The key must not be empty."));
+        }
+
         if (request.Key.Length + request.Value.Length > MaxSetChars)
         {
             throw new RpcException(
@@ -175,7 +178,7 @@ internal sealed class NodeServer : IAsyncDisposable
         {
             return leader.IsNone || leader == _self
                 ? new SetValResponse { Success = await isSet.WaitAsync(SetTimeout) }
-                : await ClientOf(leader).SetValAsync(request, deadline: DateTime.UtcNow + SetTimeout);
+                : await ForwardAsync(leader, request);
         }
         catch (Exception failure) when (failure is TimeoutException or RpcException)
         {
@@ -205,6 +208,13 @@ internal sealed class NodeServer : IAsyncDisposable
     }
 
     private RaftService.RaftServiceClient ClientOf(MemberId server) => new(_channels[server.Value - 1]);
+
+    /// <summary>Forwards a write on <c>ClientService</c>, the only service on which a foreign leader accepts it.</summary>
+    private async Task<SetValResponse> ForwardAsync(MemberId leader, SetValRequest request)
+    {
+        var client = new ClientService.ClientServiceClient(_channels[leader.Value - 1]);
+        return await client.SetValAsync(request, deadline: DateTime.UtcNow + SetTimeout);
+    }
 
     private void SetTimer()
     {

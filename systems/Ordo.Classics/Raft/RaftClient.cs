@@ -7,7 +7,7 @@ using Ordo.Hosting;
 
 namespace Ordo.Classics.Raft;
 
-/// <summary>The interactive client (specs/s09 §6). It outlives wrong lines, and servers that are not there.</summary>
+/// <summary>The interactive client. It outlives wrong lines, and servers that are not there.</summary>
 internal sealed class RaftClient(TextReader input, TextWriter output) : IDisposable
 {
     private const string Commands =

@@ -5,7 +5,7 @@ using Ordo.Systems;
 namespace Ordo.Classics.Raft;
 
 /// <summary>
-/// <c>ordo classic raft</c>: the election and the log of the lab, for existing clients and servers (specs/s09).
+/// <c>ordo classic raft</c>: the election and the log of the lab, for existing clients and servers.
 /// </summary>
 internal static class RaftCommand
 {

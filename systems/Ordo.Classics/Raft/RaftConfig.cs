@@ -11,7 +11,7 @@ internal sealed record RaftServer(int Id, HostAndPort Address)
     public override string ToString() => $"{Id} {Address}";
 }
 
-/// <summary>All servers, a line <c>id address port</c> each (specs/s09 §1).</summary>
+/// <summary>All servers, a line <c>id address port</c> each.</summary>
 internal sealed class RaftConfig
 {
     /// <summary>What holds in an empty folder.</summary>

@@ -3,7 +3,7 @@ using Ordo.Classics.Raft.Wire;
 
 namespace Ordo.Classics.Raft;
 
-/// <summary>What servers and clients of the task call (specs/s09 §3).</summary>
+/// <summary>What servers and clients of the task call.</summary>
 internal sealed class RaftFace(NodeServer server) : RaftService.RaftServiceBase
 {
     public override Task<RequestVoteResponse> RequestVote(RequestVoteRequest request, ServerCallContext context) =>

@@ -6,20 +6,49 @@ using Ordo.Ordering.Raft;
 
 namespace Ordo.Classics.Raft;
 
-/// <summary>The machine's messages as the requests of specs/s09 §3, and back.</summary>
+/// <summary>Translates between the messages of the Raft state machine and the lab's gRPC requests.</summary>
 /// <remarks>
-/// The bytes of a command are an <see cref="Wire.Entry"/> without its place, so that what others wrote stays as it is.
+/// A command is stored as a serialized <see cref="Wire.Entry"/> without index and term, so that a command of a foreign
+/// leader is passed on unchanged.
 /// </remarks>
 internal static class RaftWire
 {
-    private const string Set = "set";
+    /// <summary>
+    /// The key of a no-op, which clients cannot set. A no-op needs a key and a value, because a foreign server unpacks
+    /// every command into these two and fails on an empty one.
+    /// </summary>
+    public const string NoOpKey = "";
 
     public static byte[] SetCommand(string key, string value) =>
-        new Wire.Entry { Update = { Set, key, value } }.ToByteArray();
+        new Wire.Entry { Command = { key, value } }.ToByteArray();
 
-    /// <summary>What an entry sets; null when it sets nothing.</summary>
+    /// <summary>Returns the key and value that an entry sets, or null for a no-op.</summary>
     public static (string Key, string Value)? ReadSet(Ordering.Entry entry) =>
-        Wire.Entry.Parser.ParseFrom(entry.Command.Span).Update is [Set, var key, var value] ? (key, value) : null;
+        Wire.Entry.Parser.ParseFrom(entry.Command.Span).Command is [not NoOpKey and var key, var value]
+            ? (key, value)
+            : null;
+
+    /// <summary>
+    /// Checks that the entries directly follow the previous index, and that their terms are positive, never decrease
+    /// and do not exceed the leader's. An entry in another field layout fails this check, because its term reads as 0.
+    /// </summary>
+    public static bool HasValidEntries(AppendEntriesRequest request)
+    {
+        long index = AtLeastNone(request.PrevLogIndex);
+        var minTerm = index == 0 ? 1 : Math.Max(request.PrevLogTerm, 1);
+        foreach (var entry in request.Entries)
+        {
+            index++;
+            if (entry.Index != index || entry.Term < minTerm || entry.Term > request.LeaderTerm)
+            {
+                return false;
+            }
+
+            minTerm = entry.Term;
+        }
+
+        return true;
+    }
 
     public static VoteRequest Read(RequestVoteRequest request) =>
         new(
@@ -32,15 +61,12 @@ internal static class RaftWire
     public static AppendRequest Read(AppendEntriesRequest request)
     {
         var previous = new LogIndex(AtLeastNone(request.PrevLogIndex));
-        var entries = request.Entries.Select(
-            (entry, place) =>
-                new Ordering.Entry(
-                    previous + place + 1,
-                    new(entry.Term),
-                    entry.Update.Count == 0 ? EntryKind.NoOp : EntryKind.Command,
-                    new Wire.Entry { Update = { entry.Update } }.ToByteArray()
-                )
-        );
+        var entries = request.Entries.Select(entry => new Ordering.Entry(
+            new(entry.Index),
+            new(entry.Term),
+            EntryKind.Command,
+            new Wire.Entry { Command = { entry.Command } }.ToByteArray()
+        ));
         return new(
             new(request.LeaderTerm),
             previous,
@@ -95,7 +121,10 @@ internal static class RaftWire
         };
         foreach (var entry in entries)
         {
-            var sent = Wire.Entry.Parser.ParseFrom(entry.Command.Span);
+            var sent =
+                entry.Kind == EntryKind.NoOp
+                    ? new Wire.Entry { Command = { NoOpKey, "" } }
+                    : Wire.Entry.Parser.ParseFrom(entry.Command.Span);
             (sent.Term, sent.Index) = ((int)entry.Term.Value, (int)entry.Index.Value);
             request.Entries.Add(sent);
         }
@@ -103,6 +132,6 @@ internal static class RaftWire
         return request;
     }
 
-    /// <summary>Others say −1 before the first entry.</summary>
+    /// <summary>Foreign servers send -1 for "no entry", where the paper has 0.</summary>
     private static int AtLeastNone(int value) => Math.Max(value, 0);
 }

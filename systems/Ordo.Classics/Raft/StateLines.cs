@@ -3,7 +3,7 @@ using Ordo.Ordering.Raft;
 
 namespace Ordo.Classics.Raft;
 
-/// <summary>The lines about state and votes (specs/s09 §2), told from what changed between two looks.</summary>
+/// <summary>Prints the lab's lines about role, term and vote whenever one of them has changed.</summary>
 internal sealed class StateLines(Action<string> print)
 {
     private (RaftRole Role, Term Term) _state = (RaftRole.Follower, new(-1));
@@ -23,11 +23,6 @@ internal sealed class StateLines(Action<string> print)
 
         if (hasChanged && role == RaftRole.Candidate)
         {
-            if (last.Role == RaftRole.Candidate)
-            {
-                TellState(RaftRole.Follower, last.Term); // A candidacy that has failed ends before the next one begins.
-            }
-
             print("The leader is dead");
             TellState(role, term);
         }

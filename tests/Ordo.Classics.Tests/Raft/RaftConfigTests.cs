@@ -4,7 +4,7 @@ using Ordo.Machine;
 
 namespace Ordo.Classics.Tests.Raft;
 
-/// <summary>The file of specs/s09 §1.</summary>
+/// <summary>The format of config.conf.</summary>
 public sealed class RaftConfigTests
 {
     [Fact]

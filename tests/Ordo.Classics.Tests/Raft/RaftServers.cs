@@ -54,6 +54,12 @@ internal sealed class RaftServers : IAsyncDisposable
         return server;
     }
 
+    /// <summary>
+    /// Starts a Python server of the log replication lab (lab7_server.py). It counts among the running servers.
+    /// </summary>
+    public void StartLab7(int id) =>
+        _running[id] = Python.Start("Raft/lab7_server.py", Needs, $"{id}", _folder["config.conf"]);
+
     /// <summary>What a server printed last about itself.</summary>
     public (string State, int Term) StateOf(int id)
     {

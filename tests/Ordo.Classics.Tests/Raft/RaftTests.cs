@@ -1,7 +1,7 @@
 namespace Ordo.Classics.Tests.Raft;
 
 /// <summary>
-/// The checks of specs/s09 §9 with real servers, by clients and a server that share nothing with Ordo.
+/// Checks the lab's requirements with real processes, using Python clients that share no code with Ordo.
 /// </summary>
 [Tier(TestTier.Integration)]
 public sealed class RaftTests
@@ -122,7 +122,7 @@ public sealed class RaftTests
     public async Task A_minority_never_elects()
     {
         await using var servers = new RaftServers(3, started: 1);
-        await servers[0].LineAsync(line => line == "I am a candidate. Term: 10");
+        await servers[0].LineAsync(line => line == "I am a candidate. Term: 5");
         Assert.DoesNotContain(servers[0].Output, line => line.StartsWith("I am a leader", StringComparison.Ordinal));
         Assert.Equal("""{"id": -1, "address": ""}""", await servers.CallAsync(0, "RaftService/GetLeader"));
         Assert.Equal(

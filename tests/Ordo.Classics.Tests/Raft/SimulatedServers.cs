@@ -25,7 +25,14 @@ internal sealed class SimulatedServers
         );
         _servers =
         [
-            .. _config.Members.Select(member => new NodeMachine(_config, member, _ => { }, _random.NextBits(), _now)),
+            .. _config.Members.Select(member => new NodeMachine(
+                _config,
+                member,
+                _ => { },
+                Assert.Fail,
+                _random.NextBits(),
+                _now
+            )),
         ];
     }
 

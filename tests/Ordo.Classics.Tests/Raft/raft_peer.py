@@ -1,4 +1,4 @@
-"""Clients and a server of specs/s09, over stubs of published.proto.
+"""Clients and a server of the Raft lab, over stubs of published.proto.
 
     raft_peer.py client            for each line "ADDRESS SERVICE/METHOD JSON" of the input a line of JSON: the answer, or {"error", "text"}
     raft_peer.py server ADDRESS    a server of the election lab without a log: it votes once a term, and follows; each line says what it heard
