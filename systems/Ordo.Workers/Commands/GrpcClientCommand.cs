@@ -3,7 +3,7 @@ using Ordo.Workers.Grpc;
 
 namespace Ordo.Workers.Commands;
 
-/// <summary><c>ordo work grpc-client HOST:PORT</c>: the interactive client (specs/s07 §4).</summary>
+/// <summary><c>ordo work grpc-client HOST:PORT</c>: the interactive client.</summary>
 internal static class GrpcClientCommand
 {
     public static Verb Create()

@@ -4,7 +4,7 @@ using Ordo.Workers.Grpc;
 
 namespace Ordo.Workers.Commands;
 
-/// <summary><c>ordo work grpc PORT</c>: serves reverse, split and isprime (specs/s07).</summary>
+/// <summary><c>ordo work grpc PORT</c>: serves reverse, split and isprime.</summary>
 internal static class GrpcCommand
 {
     public static Verb Create()

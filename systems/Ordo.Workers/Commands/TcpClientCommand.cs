@@ -6,7 +6,7 @@ using Ordo.Workers.Tcp;
 
 namespace Ordo.Workers.Commands;
 
-/// <summary><c>ordo work tcp-client HOST:PORT</c>: asks a prime server (specs/s05 §3).</summary>
+/// <summary><c>ordo work tcp-client HOST:PORT</c>: asks a prime server.</summary>
 internal static class TcpClientCommand
 {
     public static Verb Create()

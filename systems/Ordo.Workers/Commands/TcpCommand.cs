@@ -7,7 +7,7 @@ using Ordo.Workers.Tcp;
 
 namespace Ordo.Workers.Commands;
 
-/// <summary><c>ordo work tcp PORT</c>: the prime server over TCP (specs/s05 §4).</summary>
+/// <summary><c>ordo work tcp PORT</c>: the prime server over TCP.</summary>
 internal static class TcpCommand
 {
     public static Verb Create()

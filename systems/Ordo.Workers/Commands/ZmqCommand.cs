@@ -2,7 +2,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Workers.Commands;
 
-/// <summary><c>ordo work zmq</c>: a broker, its workers and its clients (specs/s06).</summary>
+/// <summary><c>ordo work zmq</c>: a broker, its workers and its clients.</summary>
 internal static class ZmqCommand
 {
     public static Verb Create() =>

@@ -9,7 +9,7 @@ using Ordo.Workers.Machine.Lines;
 namespace Ordo.Workers.Grpc;
 
 /// <summary>
-/// The interactive client of gRPC (specs/s07 §4): a prompt, a line, its answer.
+/// The interactive client of gRPC: a prompt, a line, its answer.
 /// It outlives wrong lines and servers that are not there: they are asked again with the next line.
 /// </summary>
 /// <param name="tell">Is told, in one line each, what has no answer.</param>

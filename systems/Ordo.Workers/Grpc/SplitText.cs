@@ -3,7 +3,7 @@ using Ordo.Workers.Machine.Texts;
 
 namespace Ordo.Workers.Grpc;
 
-/// <summary>What is done to texts (specs/s07 §3), with the refusals of gRPC.</summary>
+/// <summary>What is done to texts, with the refusals of gRPC.</summary>
 internal static class SplitText
 {
     /// <summary>The parts of a text, empty ones among them.</summary>

@@ -6,7 +6,7 @@ using Ordo.Machine;
 namespace Ordo.Workers.Tcp;
 
 /// <summary>
-/// Asks a server about numbers, one after the other over one connection, and prints the answers (specs/s05 §3).
+/// Asks a server about numbers, one after the other over one connection, and prints the answers.
 /// </summary>
 internal static class PrimeClient
 {

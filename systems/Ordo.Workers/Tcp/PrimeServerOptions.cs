@@ -10,7 +10,7 @@ internal sealed record PrimeServerOptions(IPEndPoint Address)
     /// <summary>The original has three.</summary>
     public const int DefaultWorkers = 3;
 
-    /// <summary>Two clients at least are served at the same time (specs/s05 §4).</summary>
+    /// <summary>Two clients at least are served at the same time.</summary>
     public const int MinWorkers = 2;
 
     /// <summary>A thread costs some hundred KB; whoever needs more than this needs another kind of server.</summary>

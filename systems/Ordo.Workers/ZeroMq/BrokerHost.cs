@@ -4,7 +4,7 @@ using Ordo.Workers.Machine.Broker;
 
 namespace Ordo.Workers.ZeroMq;
 
-/// <summary>Where a broker listens (specs/s06 §1).</summary>
+/// <summary>Where a broker listens.</summary>
 internal sealed record BrokerPorts(
     string Host,
     int ClientInputs,

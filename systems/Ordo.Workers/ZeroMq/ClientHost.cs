@@ -4,7 +4,7 @@ using Ordo.Workers.Machine.Broker;
 namespace Ordo.Workers.ZeroMq;
 
 /// <summary>
-/// A client (specs/s06 §3): sends each typed line once the one before is acknowledged, and shows what comes meanwhile.
+/// A client: sends each typed line once the one before is acknowledged, and shows what comes meanwhile.
 /// </summary>
 /// <remarks>
 /// It speaks as a REQ socket does that numbers its requests (ZMQ_REQ_CORRELATE). A line whose connection broke is sent
@@ -12,7 +12,7 @@ namespace Ordo.Workers.ZeroMq;
 /// </remarks>
 internal sealed class ClientHost : IDisposable
 {
-    /// <summary>How long a subscription may take to arrive, which nothing tells (specs/s06 §5).</summary>
+    /// <summary>How long a subscription may take to arrive, which nothing tells.</summary>
     private static readonly TimeSpan SubscriptionWait = TimeSpan.FromMilliseconds(300);
 
     /// <summary>How long texts may still come after the input's end and the last acknowledgement.</summary>

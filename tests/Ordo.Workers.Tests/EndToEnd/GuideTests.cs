@@ -1,16 +1,13 @@
 using System.Text.RegularExpressions;
+using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Tests.EndToEnd;
 
-/// <summary>What the guide tells a reader to type works, typed in a shell in the order of the page.</summary>
+/// <summary>Runs the commands of each page in a shell, and compares their output with the page.</summary>
 [Tier(TestTier.Integration)]
 public sealed partial class GuideTests : IAsyncLifetime
 {
-    private readonly Dictionary<string, string> _ports = new(StringComparer.Ordinal)
-    {
-        ["7700"] = $"{FreePorts.Tcp()}",
-        ["7720"] = $"{FreePorts.Tcp()}",
-    };
+    private readonly Dictionary<string, string> _ports = [];
     private readonly List<RunningProgram> _servers = [];
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
@@ -24,38 +21,69 @@ public sealed partial class GuideTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Every_command_of_the_guide_works()
+    public Task The_session_of_the_prime_server_prints_what_its_page_shows() => RunPageAsync("PRIMES.md");
+
+    [Fact]
+    public Task The_session_of_the_text_service_prints_what_its_page_shows() => RunPageAsync("TEXT.md");
+
+    [Fact]
+    public Task The_session_of_the_broker_prints_what_its_page_shows()
     {
-        var commands = Guide.Commands("systems/Ordo.Workers/docs/GUIDE.md");
-        Assert.Equal(2, commands.Count(command => command.IsServer));
+        Prerequisite.Require(Record.Exception(LibzmqLibrary.Require) is null, "the package libzmq5");
+        return RunPageAsync("BROKER.md");
+    }
+
+    private async Task RunPageAsync(string name)
+    {
+        var path = $"systems/Ordo.Workers/docs/{name}";
+        var page = WithFreePorts(File.ReadAllText(Repository.PathOf(path)).ReplaceLineEndings("\n"));
+        var commands = Guide.Commands(path);
+        Assert.Contains(commands, command => !command.IsServer);
         foreach (var (line, isServer) in commands)
         {
-            await (isServer ? StartAsync(line) : RunAsync(line));
+            await (isServer ? StartAsync(WithFreePorts(line)) : RunAsync(WithFreePorts(line), page));
         }
     }
 
     private async Task StartAsync(string line)
     {
-        var server = RunningProgram.Shell(Path.GetTempPath(), $"exec {WithPorts(line)}");
+        var server = RunningProgram.Shell(Path.GetTempPath(), $"exec {line}");
         _servers.Add(server);
-        await server.ErrorAsync(_ => true);
-        Assert.Contains(_ports.Values, port => server.Errors[0].Contains(port, StringComparison.Ordinal));
+        string[] readyWords = ["listens on", "is served on", "connected to the broker"];
+        await server.ErrorAsync(error => readyWords.Any(words => error.Contains(words, StringComparison.Ordinal)));
     }
 
-    private async Task RunAsync(string line)
+    /// <summary>
+    /// Waits until a command prints one of the output blocks of the page. It is repeated because the broker's client
+    /// waits only one second for an answer, which a busy machine can miss.
+    /// </summary>
+    private static async Task RunAsync(string line, string page)
     {
-        await using var program = RunningProgram.Shell(
-            Path.GetTempPath(),
-            WithPorts(line).Replace("--seconds 3", "--seconds 0.2", StringComparison.Ordinal)
+        var output = "";
+        await Until.TrueAsync(
+            () => $"the page shows the output of '{line}':\n{output}",
+            async () =>
+            {
+                await using var program = RunningProgram.Shell(Path.GetTempPath(), line);
+                output = string.Join('\n', (await program.FinishedAsync()).Succeeded().Select(text => text.TrimEnd()));
+                return page.Contains($"```text\n{output}\n```", StringComparison.Ordinal);
+            }
         );
-        Assert.True(await program.ExitAsync() == 0, $"{line}: {string.Join('\n', program.Errors)}");
-        Assert.NotEmpty(program.Output);
-        Assert.Empty(program.Errors);
     }
 
-    private string WithPorts(string line) => PublishedPorts().Replace(line, port => _ports[port.Value]);
+    private string WithFreePorts(string text) =>
+        PublishedPorts()
+            .Replace(text, port =>
+            {
+                if (!_ports.TryGetValue(port.Value, out var free))
+                {
+                    free = $"{FreePorts.Tcp()}";
+                    _ports.Add(port.Value, free);
+                }
 
-    /// <summary>All at once: a port that was put in may hold the digits of another one.</summary>
-    [GeneratedRegex(@"\b(7700|7720)\b", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]
+                return free;
+            });
+
+    [GeneratedRegex(@"\b(7700|7720|500[0-3])\b", RegexOptions.ExplicitCapture, Patterns.LimitMs)]
     private static partial Regex PublishedPorts();
 }

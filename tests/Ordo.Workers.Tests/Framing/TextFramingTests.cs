@@ -8,7 +8,7 @@ using Ordo.Workers.Machine.Framing;
 
 namespace Ordo.Workers.Tests.Framing;
 
-/// <summary>Where a number ends on a connection (specs/s05 §2).</summary>
+/// <summary>Where a number ends on a connection.</summary>
 public sealed partial class TextFramingTests
 {
     private static readonly Instant Start = new(1_000_000);

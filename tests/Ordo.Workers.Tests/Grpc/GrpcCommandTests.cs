@@ -1,3 +1,5 @@
+using System.Net.Sockets;
+using Grpc.Core;
 using Grpc.Net.Client;
 using Ordo.CommandLine;
 using Ordo.Workers.Grpc.Classic;
@@ -48,6 +50,34 @@ public sealed class GrpcCommandTests
     }
 
     [Fact]
+    public async Task Garbage_silence_and_malformed_requests_affect_only_their_own_calls()
+    {
+        var (server, address) = await StartAsync();
+        await using var _ = server;
+        using var channel = GrpcChannel.ForAddress(address.ToUri());
+        using var stream = new Isprime.IsprimeClient(channel).isprime(cancellationToken: Token);
+        await stream.RequestStream.WriteAsync(new isprime_input { Num = 7 }, Token);
+        Assert.True(await stream.ResponseStream.MoveNext(Token));
+
+        using var silent = new TcpClient(address.Host, address.Port);
+        using var hostile = new TcpClient(address.Host, address.Port);
+        var garbage = new byte[1_000];
+        new Random(TestSeed.Get()).NextBytes(garbage);
+        await hostile.GetStream().WriteAsync(garbage, Token);
+        byte[] truncatedText = [0x0A, 0x7F, (byte)'a'];
+        await Assert.ThrowsAsync<RpcException>(() => CallRawAsync(channel, "Reverse", "reverse", truncatedText));
+        await Assert.ThrowsAsync<RpcException>(() => CallRawAsync(channel, "Split", "split", []));
+        await Assert.ThrowsAsync<RpcException>(() => CallRawAsync(channel, "Reverse", "unknown", []));
+
+        await stream.RequestStream.WriteAsync(new isprime_input { Num = 8 }, Token);
+        Assert.True(await stream.ResponseStream.MoveNext(Token));
+        Assert.Equal("8 is not prime", stream.ResponseStream.Current.Text);
+        using var newChannel = GrpcChannel.ForAddress(address.ToUri());
+        byte[] validText = [0x0A, 2, (byte)'a', (byte)'b'];
+        Assert.Equal([0x0A, 2, (byte)'b', (byte)'a'], await CallRawAsync(newChannel, "Reverse", "reverse", validText));
+    }
+
+    [Fact]
     public async Task A_port_that_is_taken_is_one_line()
     {
         var (server, address) = await StartAsync();
@@ -76,6 +106,16 @@ public sealed class GrpcCommandTests
     [InlineData("grpc-client", "7720")]
     public async Task A_wrong_call_is_one_line_and_exit_code_2(params string[] arguments) =>
         Assert.Equal(2, (await FailAsync(arguments)).Code);
+
+    private static async Task<byte[]> CallRawAsync(GrpcChannel channel, string service, string name, byte[] request)
+    {
+        var bytes = Marshallers.Create<byte[]>(message => message, message => message);
+        var method = new Method<byte[], byte[]>(MethodType.Unary, service, name, bytes, bytes);
+        using var call = channel
+            .CreateCallInvoker()
+            .AsyncUnaryCall(method, host: null, new CallOptions(cancellationToken: Token), request);
+        return await call;
+    }
 
     private static async Task<(int Code, string Line)> FailAsync(params string[] arguments)
     {

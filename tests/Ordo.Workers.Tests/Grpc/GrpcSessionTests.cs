@@ -8,7 +8,7 @@ using Ordo.Workers.Tests.EndToEnd;
 
 namespace Ordo.Workers.Tests.Grpc;
 
-/// <summary>The interactive client (specs/s07 §4).</summary>
+/// <summary>The interactive client.</summary>
 public sealed class GrpcSessionTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -19,8 +19,10 @@ public sealed class PythonPeerTests
     [Fact]
     public async Task A_client_of_the_three_services_is_served()
     {
-        await using var server = await RunningGrpcServer.StartAsync();
-        var seen = await RunAsync("client", server.Address);
+        var address = FreeAddress.Take();
+        await using var server = WorkProgram.Start("grpc", $"{address.Port}");
+        await server.ErrorAsync(line => line.Contains("is served", StringComparison.Ordinal));
+        var seen = await RunAsync("client", address);
         Assert.Equal(["dlröw olleh", "b𝄞a", ""], Texts(seen, "reversed"));
         Assert.Equal("""[["a","b","","c"],[""],["",""]]""", Compact(seen, "parts"));
         Assert.Equal("[4,1,2]", Compact(seen, "counts"));

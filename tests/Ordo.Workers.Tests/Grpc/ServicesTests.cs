@@ -8,7 +8,7 @@ using Ordo.Workers.Machine.Arithmetic;
 
 namespace Ordo.Workers.Tests.Grpc;
 
-/// <summary>The three services over the wire (specs/s07 §3).</summary>
+/// <summary>The three services over the wire.</summary>
 public sealed class ServicesTests : IAsyncLifetime
 {
     private RunningGrpcServer _server = null!;

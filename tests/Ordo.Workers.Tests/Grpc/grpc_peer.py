@@ -1,4 +1,4 @@
-"""Peers of the gRPC services, written from specs/s07: a client of both interfaces, and a server of the first. The arguments are the role and where. What is seen goes out as lines of JSON."""
+"""Peers of the gRPC services, written from the assignment: a client of both interfaces, and a server of the first. The arguments are the role and where. What is seen goes out as lines of JSON."""
 import json
 import os
 import signal

@@ -5,10 +5,10 @@ using Ordo.Workers.Tests.EndToEnd;
 
 namespace Ordo.Workers.Tests.Tcp;
 
-/// <summary>The client against servers in plain Python, and against none (specs/s05 §3).</summary>
+/// <summary>The client against servers in plain Python, and against none.</summary>
 public sealed class PrimeClientTests
 {
-    private static readonly string[] Published =
+    internal static readonly string[] Published =
     [
         "15492781 is prime",
         "15492787 is prime",

@@ -6,7 +6,7 @@ using Ordo.Workers.Tcp;
 
 namespace Ordo.Workers.Tests.Tcp;
 
-/// <summary>The server over real sockets (specs/s05 §4, §5).</summary>
+/// <summary>The server over real sockets.</summary>
 public sealed class PrimeServerTests
 {
     [Fact]

@@ -102,6 +102,65 @@ public sealed class TcpCommandTests
         Assert.Equal(["2 is prime", "10 is not prime", "Completed"], client.Succeeded().Skip(1));
     }
 
+    [Fact]
+    public async Task The_published_list_and_the_edge_cases_get_the_right_answers()
+    {
+        var address = FreeAddress.Take();
+        await using var server = WorkProgram.Start("tcp", $"{address.Port}");
+        await server.ErrorAsync(line => line.Contains("listens", StringComparison.Ordinal));
+
+        var published = await WorkProgram.RunAsync("tcp-client", $"{address}");
+        Assert.Equal([.. PrimeClientTests.Published, "Completed"], published.Succeeded().Skip(1));
+        Assert.Equal(
+            ["3 is prime", "1 is not prime", "0 is not prime", "9223372036854775807 is not prime"],
+            await AskAsync("ask", address.Port, "3", "1", "0", "9223372036854775807")
+        );
+    }
+
+    [Fact]
+    public async Task Garbage_and_resets_cost_no_worker_and_a_silent_client_occupies_only_its_own()
+    {
+        var address = FreeAddress.Take();
+        await using var server = WorkProgram.Start("tcp", $"{address.Port}", "--workers", "2");
+        await server.ErrorAsync(line => line.Contains("listens", StringComparison.Ordinal));
+        var random = new Random(TestSeed.Get());
+        var garbage = new byte[10_000];
+        for (var round = 0; round < 10; round++)
+        {
+            using var hostile = Connect(address.Port);
+            random.NextBytes(garbage);
+            hostile.Send(garbage);
+            hostile.Receive(new byte[1]); // A worker is now serving this connection.
+            hostile.LingerState = new LingerOption(enable: true, seconds: 0);
+        }
+
+        using var silent = Connect(address.Port);
+        silent.Say("2 ");
+        silent.Hear("is prime");
+        using var second = Connect(address.Port);
+        second.Say("3 ");
+        second.Hear("is prime");
+
+        // Both workers are occupied, so the third client is served only after another one has left.
+        using var third = Connect(address.Port);
+        third.Say("4 ");
+        second.Say("5 ");
+        second.Hear("is prime");
+        Assert.Equal(0, third.Available);
+        second.Close();
+        third.Hear("is not prime");
+    }
+
+    private static Socket Connect(int port)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp)
+        {
+            ReceiveTimeout = (int)Until.Limit.TotalMilliseconds,
+        };
+        socket.Connect(IPAddress.Loopback, port);
+        return socket;
+    }
+
     private static async Task<IReadOnlyList<string>> AskAsync(string how, int port, params string[] numbers)
     {
         await using var client = Python.Start("Tcp/tcp_peer.py", [], [how, "127.0.0.1", $"{port}", .. numbers]);

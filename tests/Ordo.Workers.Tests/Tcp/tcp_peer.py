@@ -1,4 +1,4 @@
-"""Clients and servers of specs/s05, written from that page with Python's standard library alone.
+"""Clients and servers of the prime lab, written from the assignment with Python's standard library alone.
 
 tcp_peer.py ask HOST PORT N...      sends each number as text without an end, prints it with the answer
 tcp_peer.py binary HOST PORT N...   sends each number as four bytes on a connection of its own, prints the answer

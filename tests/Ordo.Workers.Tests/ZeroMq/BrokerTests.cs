@@ -2,7 +2,7 @@ using Ordo.Workers.Machine.Broker;
 
 namespace Ordo.Workers.Tests.ZeroMq;
 
-/// <summary>What the broker does with each message (specs/s06 §3), without sockets.</summary>
+/// <summary>What the broker does with each message, without sockets.</summary>
 public sealed class BrokerTests
 {
     private readonly Broker _broker = new(echoesAll: false);

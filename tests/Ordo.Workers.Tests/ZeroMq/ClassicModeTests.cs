@@ -1,7 +1,7 @@
 namespace Ordo.Workers.Tests.ZeroMq;
 
 /// <summary>
-/// The checks of specs/s06 §5, with processes, between ours and peers of pyzmq that are written from the specification.
+/// Checks the lab's requirements with real processes: Ordo's, and pyzmq peers written from the assignment.
 /// </summary>
 [Tier(TestTier.Integration)]
 public sealed class ClassicModeTests

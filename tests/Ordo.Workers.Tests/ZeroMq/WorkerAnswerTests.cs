@@ -3,7 +3,7 @@ using Ordo.Workers.Machine.Broker;
 
 namespace Ordo.Workers.Tests.ZeroMq;
 
-/// <summary>What a worker answers to a line, and that it answers nothing to what is malformed (specs/s06 §3).</summary>
+/// <summary>What a worker answers to a line, and that it answers nothing to what is malformed.</summary>
 public sealed class WorkerAnswerTests
 {
     [Theory]

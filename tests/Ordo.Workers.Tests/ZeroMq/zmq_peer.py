@@ -1,4 +1,4 @@
-"""The roles of specs/s06, with pyzmq: zmq_peer.py client|primer|gcd|server|odd PORT…"""
+"""The roles of the ZeroMQ lab, with pyzmq: zmq_peer.py client|primer|gcd|stuck|server|odd PORT…"""
 import math
 import os
 import sys
@@ -56,6 +56,14 @@ def worker(keyword, answer):
             pass
 
 
+def stuck():
+    """A worker that prints each request and never answers."""
+    requests = connected(zmq.SUB, ports[0])
+    requests.subscribe("isprime")
+    while True:
+        print("received", requests.recv_string(), flush=True)
+
+
 def server():
     lines, clients = bound(zmq.REP, ports[0]), bound(zmq.PUB, ports[1])
     requests, answers = bound(zmq.PUB, ports[2]), bound(zmq.SUB, ports[3])
@@ -90,6 +98,7 @@ roles = {
     "client": client,
     "server": server,
     "odd": odd,
+    "stuck": stuck,
     "primer": lambda: worker("isprime", lambda words: f"{int(words[0])} is {'prime' if is_prime(int(words[0])) else 'not prime'}"),
     "gcd": lambda: worker("gcd", lambda words: f"gcd for {words[0]} {words[1]} is {math.gcd(int(words[0]), int(words[1]))}"),
 }

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Ordo.Workers.Machine.Broker;
 
-/// <summary>What a broker does with each message (specs/s06 §3); nothing waits for anything.</summary>
+/// <summary>What a broker does with each message; nothing waits for anything.</summary>
 /// <remarks>
 /// A line is acknowledged at once and goes on to the workers or to all clients, and what the workers publish goes to
 /// all clients.

@@ -1,6 +1,6 @@
 namespace Ordo.Workers.Machine.Broker;
 
-/// <summary>What the workers of one kind answer to: the word a line begins with (specs/s06 §3).</summary>
+/// <summary>What the workers of one kind answer to: the word a line begins with.</summary>
 internal sealed record Keyword
 {
     private readonly byte[] _bytes;

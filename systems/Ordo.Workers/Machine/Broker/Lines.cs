@@ -6,7 +6,7 @@ namespace Ordo.Workers.Machine.Broker;
 /// <summary>Lines as they are sent and as they are shown.</summary>
 internal static class Lines
 {
-    /// <summary>The acknowledgement of a line (specs/s06 §3).</summary>
+    /// <summary>The acknowledgement of a line.</summary>
     public const string Acknowledgement = "ack";
 
     /// <summary>How much of a line is shown on a console; a page of text.</summary>

@@ -4,7 +4,7 @@ using Ordo.Workers.Machine.Arithmetic;
 namespace Ordo.Workers.Machine.Broker;
 
 /// <summary>
-/// What a worker answers to a line (specs/s06 §3). Numbers may have <see cref="DecimalText.MaxLength"/> digits.
+/// What a worker answers to a line. Numbers may have <see cref="DecimalText.MaxLength"/> digits.
 /// </summary>
 internal static class WorkerAnswer
 {

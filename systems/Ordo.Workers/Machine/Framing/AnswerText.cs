@@ -10,7 +10,7 @@ namespace Ordo.Workers.Machine.Framing;
 /// <param name="EndsLine">Whether a new line ends each answer, which no existing client expects.</param>
 internal sealed record AnswerStyle(bool IsFull = false, bool EndsLine = false);
 
-/// <summary>The texts of the answers (specs/s05 §2).</summary>
+/// <summary>The texts of the answers.</summary>
 internal static class AnswerText
 {
     /// <summary>

@@ -4,7 +4,7 @@ using Ordo.Machine;
 
 namespace Ordo.Workers.Machine.Framing;
 
-/// <summary>Numbers as four bytes each, the highest first, without a sign (specs/s05 §5, <c>binary</c>).</summary>
+/// <summary>Numbers as four bytes each, the highest first, without a sign (<c>--binary</c>).</summary>
 internal sealed class BinaryFraming : IRequestFraming
 {
     private const int Size = sizeof(uint);

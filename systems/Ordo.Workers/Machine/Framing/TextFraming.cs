@@ -4,7 +4,7 @@ using Ordo.Workers.Machine.Arithmetic;
 
 namespace Ordo.Workers.Machine.Framing;
 
-/// <summary>Numbers as decimal text (specs/s05 §2).</summary>
+/// <summary>Numbers as decimal text.</summary>
 /// <remarks>
 /// Existing clients end a number by sending nothing more; so a request is complete at white space, at the end of the
 /// connection, or when nothing more has come for <see cref="Quiet"/>.

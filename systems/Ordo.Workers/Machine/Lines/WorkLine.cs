@@ -1,6 +1,6 @@
 namespace Ordo.Workers.Machine.Lines;
 
-/// <summary>What a line of the client of gRPC asks for (specs/s07 §4).</summary>
+/// <summary>What a line of the client of gRPC asks for.</summary>
 internal abstract record WorkLine
 {
     private WorkLine() { }

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Ordo.Workers.Machine.Texts;
 
-/// <summary>What is done to texts (specs/s07 §3).</summary>
+/// <summary>What is done to texts.</summary>
 internal static class TextWork
 {
     /// <summary>
