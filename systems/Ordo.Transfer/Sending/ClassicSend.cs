@@ -102,12 +102,8 @@ internal sealed class ClassicSend(UdpPort port, Peer server, ISenderLines lines)
             return step;
         }
 
-        lines.Classic(ClassicClientTexts.Timeout);
-        if (step == SenderStep.GaveUp)
-        {
-            lines.Classic(ClassicClientTexts.GaveUp);
-        }
-
+        // The timeout line announces a retry, so it is not printed after the last attempt.
+        lines.Classic(step == SenderStep.GaveUp ? ClassicClientTexts.GaveUp : ClassicClientTexts.Timeout);
         return Do(machine, step, file);
     }
 }

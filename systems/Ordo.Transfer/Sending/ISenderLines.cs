@@ -3,7 +3,7 @@ namespace Ordo.Transfer.Sending;
 /// <summary>Where a sender tells what happens.</summary>
 internal interface ISenderLines
 {
-    /// <summary>A line of the published client (specs/s04 §3).</summary>
+    /// <summary>A line of the published client.</summary>
     void Classic(string line);
 
     void Progress(string name, long done, long size);

@@ -4,7 +4,7 @@ using Ordo.Transfer.Machine.Classic;
 
 namespace Ordo.Transfer.Tests.Classic;
 
-/// <summary>The datagrams of the classic protocol (specs/s04 §2).</summary>
+/// <summary>The datagrams of the classic protocol.</summary>
 public sealed class ClassicCodecTests
 {
     [Theory]

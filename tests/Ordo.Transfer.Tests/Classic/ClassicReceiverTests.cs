@@ -3,7 +3,7 @@ using Ordo.Transfer.Machine.Classic;
 
 namespace Ordo.Transfer.Tests.Classic;
 
-/// <summary>The sessions of the receiving half (specs/s04 §4).</summary>
+/// <summary>The sessions of the receiving half.</summary>
 public sealed class ClassicReceiverTests
 {
     private static readonly Peer Anna = new(1, 5000);

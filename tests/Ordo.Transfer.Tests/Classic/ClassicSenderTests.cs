@@ -5,7 +5,7 @@ using Ordo.Transfer.Machine.Classic;
 
 namespace Ordo.Transfer.Tests.Classic;
 
-/// <summary>The sending half of the classic protocol (specs/s04 §3).</summary>
+/// <summary>The sending half of the classic protocol.</summary>
 public sealed class ClassicSenderTests
 {
     private static readonly Peer Server = new(2, 7600);

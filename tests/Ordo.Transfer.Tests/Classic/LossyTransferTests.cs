@@ -6,7 +6,7 @@ namespace Ordo.Transfer.Tests.Classic;
 
 /// <summary>
 /// Sender and receiver of the classic protocol over a link that loses, doubles, delays and reorders a fifth of the
-/// datagrams both ways (specs/s04 §6).
+/// datagrams both ways.
 /// </summary>
 public sealed class LossyTransferTests
 {

@@ -6,6 +6,8 @@ namespace Ordo.Transfer.Tests.EndToEnd;
 [Tier(TestTier.Integration)]
 public sealed class GuideTests : IAsyncLifetime
 {
+    private const string Page = "systems/Ordo.Transfer/docs/GUIDE.md";
+
     private readonly TemporaryFolder _folder = new();
     private readonly Dictionary<string, string> _ports = new[] { "7600", "7601", "7610" }.ToDictionary(
         port => port,
@@ -35,7 +37,7 @@ public sealed class GuideTests : IAsyncLifetime
     [Fact]
     public async Task Every_command_of_the_guide_works()
     {
-        var commands = Guide.Commands("systems/Ordo.Transfer/docs/GUIDE.md");
+        var commands = Guide.Commands(Page);
         Assert.Equal(3, commands.Count(command => command.IsServer));
         foreach (var (line, isServer) in commands)
         {
@@ -50,6 +52,7 @@ public sealed class GuideTests : IAsyncLifetime
             "classic-through-the-relay.md",
             "docs",
             "docs/PAGE.md",
+            "notes.txt",
             "read-this.md",
             "through-the-relay.md",
         ];
@@ -73,8 +76,15 @@ public sealed class GuideTests : IAsyncLifetime
     private async Task RunAsync(string line)
     {
         await using var program = RunningProgram.Shell(_folder.Path, WithPorts(line));
-        var (code, _, errors) = await program.FinishedAsync();
+        var (code, output, errors) = await program.FinishedAsync();
         Assert.True(code == 0, $"{line}: {string.Join('\n', errors)}");
+        if (line.EndsWith("notes.txt --classic", StringComparison.Ordinal))
+        {
+            // A busy machine adds timeouts and repeated lines to the output that the page shows.
+            var lines = output.Where(text => !text.StartsWith("Timeout", StringComparison.Ordinal)).Distinct();
+            var block = $"```text\n{string.Join('\n', lines.Select(text => text.TrimEnd()))}\n```";
+            Assert.Contains(block, File.ReadAllText(Repository.PathOf(Page)), StringComparison.Ordinal);
+        }
     }
 
     private string WithPorts(string line) =>

@@ -50,6 +50,41 @@ public sealed class ProgramTests : IDisposable
     }
 
     [Fact]
+    public async Task Ten_foreign_clients_send_in_parallel_and_one_of_them_sends_ten_megabytes()
+    {
+        var port = Port();
+        await using var receiver = await StartReceiverAsync(port);
+        var names = Enumerable.Range(0, 10).Select(client => $"f{client}").ToList();
+
+        await Task.WhenAll(
+            names.Select(name => SendByPeerAsync(port, Write(name, name == "f0" ? 10_000_000 : 200_000), name))
+        );
+
+        Assert.All(names, name =>
+            Assert.True(File.ReadAllBytes(_here[name]).AsSpan().SequenceEqual(File.ReadAllBytes(_there[name])), name)
+        );
+    }
+
+    [Fact]
+    public async Task A_duplicate_of_the_last_message_is_acknowledged_until_the_session_expires()
+    {
+        var port = Port();
+        await using var receiver = await StartReceiverAsync(port);
+        using var client = new UdpClient("127.0.0.1", int.Parse(port, CultureInfo.InvariantCulture));
+
+        // If the machine stalls for longer than the session lasts, the attempt is repeated with another file.
+        var attempt = 0;
+        await Until.TrueAsync("a duplicate is acknowledged", async () =>
+            await IsAnsweredAsync(client, $"s | 0 | f{attempt++} | 1")
+            && await IsAnsweredAsync(client, "d | 1 | x")
+            && await IsAnsweredAsync(client, "d | 1 | x")
+        );
+        await Until.TrueAsync("the session has expired", async () => !await IsAnsweredAsync(client, "d | 1 | x"));
+
+        await receiver.LineAsync(line => line == "Received duplicate");
+    }
+
+    [Fact]
     public async Task A_foreign_server_gets_every_file()
     {
         var port = Port();
@@ -179,7 +214,8 @@ public sealed class ProgramTests : IDisposable
         await using var sender = TransferProgram.Start("send", $"127.0.0.1:{Port()}", Write("a", 10));
         var (code, output, errors) = await sender.FinishedAsync();
         Assert.Equal(1, code);
-        Assert.Equal(5, output.Count(line => line == "Timeout happend. I will retry to connect again..."));
+        Assert.Equal(5, output.Count(line => line == "Start message was sent to the server"));
+        Assert.Equal(4, output.Count(line => line == "Timeout happend. I will retry to connect again..."));
         Assert.Equal("Server is malfunctioning, this program will be terminated.", output[^1]);
         Assert.Contains("does not answer", Assert.Single(errors), StringComparison.Ordinal);
     }

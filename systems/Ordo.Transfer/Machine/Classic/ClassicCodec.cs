@@ -6,7 +6,7 @@ using System.Text.Unicode;
 namespace Ordo.Transfer.Machine.Classic;
 
 /// <summary>
-/// Reads and writes the datagrams of the classic protocol (specs/s04 §2): fields with <c> | </c> between.
+/// Reads and writes the datagrams of the classic protocol: fields with <c> | </c> between.
 /// </summary>
 /// <remarks>
 /// What is not exactly such a datagram is none; nothing that comes from the network makes this code throw.

@@ -1,6 +1,6 @@
 namespace Ordo.Transfer.Machine.Classic;
 
-/// <summary>The first message of a file (specs/s04 §2).</summary>
+/// <summary>The first message of a file.</summary>
 /// <param name="Sequence">Its number; the k-th data message has this number and k.</param>
 /// <param name="Name">What the client calls the file, unchecked.</param>
 /// <param name="IsMarked">

@@ -2,7 +2,7 @@ using Ordo.Machine;
 
 namespace Ordo.Transfer.Machine.Classic;
 
-/// <summary>The receiving half of the classic protocol (specs/s04 §4), for many clients at once.</summary>
+/// <summary>The receiving half of the classic protocol, for many clients at once.</summary>
 /// <remarks>
 /// There is a session for each address and port. The shell calls <see cref="Receive"/> with each datagram,
 /// <see cref="Tick"/> at the <see cref="Deadline"/>, and tells what became of each file it was to finish. The last
@@ -12,10 +12,10 @@ namespace Ordo.Transfer.Machine.Classic;
 /// </remarks>
 internal sealed class ClassicReceiver(ClassicReceiverOptions options, IClassicEffects effects)
 {
-    /// <summary>How long an unfinished session may be silent (specs/s04 §4).</summary>
+    /// <summary>How long an unfinished session may be silent.</summary>
     public static readonly TimeSpan SilenceLimit = TimeSpan.FromSeconds(3);
 
-    /// <summary>How long a finished session still repeats its last acknowledgement (specs/s04 §4).</summary>
+    /// <summary>How long a finished session still repeats its last acknowledgement.</summary>
     public static readonly TimeSpan FinishedLimit = TimeSpan.FromSeconds(1);
 
     /// <summary>

@@ -3,7 +3,7 @@ namespace Ordo.Transfer.Machine.Classic;
 /// <summary>What a <see cref="ClassicReceiver"/> may be told otherwise.</summary>
 internal sealed record ClassicReceiverOptions
 {
-    /// <summary>The published server's buffer (specs/s04 §2).</summary>
+    /// <summary>The published server's buffer.</summary>
     public const int DefaultBufferSize = 1024;
 
     /// <summary>Senders at a time: each costs some hundred bytes here and an open file.</summary>

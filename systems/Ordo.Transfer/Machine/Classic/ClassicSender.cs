@@ -30,7 +30,7 @@ internal enum SenderStep
 }
 
 /// <summary>
-/// The sending half of the classic protocol (specs/s04 §3): one message at a time, each acknowledged before the next.
+/// The sending half of the classic protocol: one message at a time, each acknowledged before the next.
 /// </summary>
 /// <remarks>
 /// The shell calls <see cref="Begin"/>, then <see cref="Receive"/> with each datagram and <see cref="Tick"/> at the
@@ -38,10 +38,10 @@ internal enum SenderStep
 /// </remarks>
 internal sealed class ClassicSender
 {
-    /// <summary>How long an acknowledgement is waited for (specs/s04 §3).</summary>
+    /// <summary>How long an acknowledgement is waited for.</summary>
     public static readonly TimeSpan AckTimeout = TimeSpan.FromSeconds(0.5);
 
-    /// <summary>How often one message is sent at most (specs/s04 §3 and §7).</summary>
+    /// <summary>How often one message is sent at most.</summary>
     public const int MaxTransmissions = 5;
 
     /// <summary>The largest datagram of UDP over IPv4; a server that offers more gets no larger ones.</summary>

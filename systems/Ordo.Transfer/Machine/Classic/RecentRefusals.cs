@@ -10,7 +10,7 @@ internal sealed class RecentRefusals
     /// <summary>How many are known: more in this time are somebody's game, and are told again.</summary>
     private const int MaxKnown = 256;
 
-    /// <summary>Clients repeat a start for two and a half seconds (specs/s04 §4).</summary>
+    /// <summary>Clients repeat a start for two and a half seconds.</summary>
     private static readonly TimeSpan KnownFor = TimeSpan.FromSeconds(3);
 
     private readonly HashSet<(Peer From, ClassicStart Start)> _known = [];

@@ -16,7 +16,7 @@ internal static class SafeName
     /// <summary>What separates components, on every system alike.</summary>
     public const string Separators = "/\\";
 
-    /// <summary>Takes the last component of a name, as the classic protocol has it (specs/s04 §4).</summary>
+    /// <summary>Takes the last component of a name, as the classic protocol has it.</summary>
     /// <param name="problem">Why it is none, as the end of a sentence.</param>
     /// <param name="takesHidden">Whether it may begin with a dot.</param>
     public static bool TryTakeLast(string text, out string name, out string problem, bool takesHidden = false)
