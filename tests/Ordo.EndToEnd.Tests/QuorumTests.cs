@@ -1,0 +1,47 @@
+using Ordo.EndToEnd.Tests.Clusters;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>How many members a cluster of each size can lose.</summary>
+public sealed class QuorumTests
+{
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    [InlineData(5)]
+    public async Task A_sequence_survives_the_loss_of_a_minority_and_then_a_crash_of_all_members(int size)
+    {
+        await using var cluster = await ServedCluster.StartAsync(size);
+        var running = cluster.Members.ToList();
+        Assert.Equal(1, await NextAsync(running[0], "before"));
+
+        for (var lost = 0; lost < size / 2; lost++)
+        {
+            var leader = await MemberApi.LeaderOfAsync(running);
+            await cluster.KillAsync(leader);
+            running.Remove(cluster.Member(leader));
+        }
+
+        Assert.Equal(2, await NextAsync(running[0], "without the minority"));
+
+        foreach (var member in running)
+        {
+            await cluster.KillAsync(member.Id);
+        }
+
+        running.ForEach(member => cluster.StartMember(member.Id));
+        Assert.Equal(3, await NextAsync(running[0], "after the crash"));
+    }
+
+    /// <summary>Requests an ID, and retries with the same idempotency key until the cluster responds.</summary>
+    private static async Task<long> NextAsync(MemberApi member, string step)
+    {
+        Answer? response = null;
+        await Until.TrueAsync($"an ID is issued {step}", async () =>
+        {
+            response = await member.TryNextAsync("invoices", key: step.Replace(' ', '-'));
+            return response is { IsToBeRetried: false };
+        });
+        return response!.First;
+    }
+}
