@@ -48,6 +48,39 @@ public sealed class DocsTests
     }
 
     [Fact]
+    public void Every_test_that_a_page_names_is_in_the_linked_file()
+    {
+        var links = Pages
+            .SelectMany(page => TestLinks.In(Read(page)), (page, link) => (Page: page, link.Method, link.Target))
+            .ToList();
+        Assert.NotEmpty(links);
+
+        var broken =
+            from link in links
+            let file = Resolve(link.Page, link.Target)
+            where !File.Exists(file) || !TestLinks.IsDeclaredIn(File.ReadAllText(file), link.Method)
+            select $"{link.Page}: {link.Method} is not in {link.Target}";
+        Assert.Empty(broken);
+    }
+
+    [Fact]
+    public void Test_links_are_read_from_a_page_and_match_only_a_declaration()
+    {
+        const string page = """
+            It survives ([`A_leader_is_replaced`](../tests/A.cs#L7)), says `Not_a_link`.
+            See [`ORDO_TOKEN`](B.md), [`get_id`](B.md) and [`Journal`](Journal.cs).
+            """;
+        const string source = """
+                public async Task A_leader_is_replaced() { }
+                // public void A_removed_test() { }
+            """;
+        Assert.Equal([("A_leader_is_replaced", "../tests/A.cs")], TestLinks.In(page));
+        Assert.True(TestLinks.IsDeclaredIn(source, "A_leader_is_replaced"));
+        Assert.False(TestLinks.IsDeclaredIn(source, "A_leader"));
+        Assert.False(TestLinks.IsDeclaredIn(source, "A_removed_test"));
+    }
+
+    [Fact]
     public void Commands_verbs_and_links_are_read_from_a_page()
     {
         const string page = """
@@ -100,8 +133,10 @@ public sealed class DocsTests
 
     private static string Read(string page) => File.ReadAllText(Repository.PathOf(page));
 
-    private static bool Leads(string page, string target) =>
-        Path.Exists(Path.GetFullPath(Path.Combine(Path.GetDirectoryName(Repository.PathOf(page))!, target)));
+    private static bool Leads(string page, string target) => Path.Exists(Resolve(page, target));
+
+    private static string Resolve(string page, string target) =>
+        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(Repository.PathOf(page))!, target));
 
     private static async Task<string> HelpOfTheExecutable()
     {

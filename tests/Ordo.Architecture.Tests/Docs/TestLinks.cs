@@ -1,0 +1,35 @@
+using System.Text.RegularExpressions;
+
+namespace Ordo.Architecture.Tests.Docs;
+
+/// <summary>Finds the links with which a page names the test that shows a claim.</summary>
+internal static partial class TestLinks
+{
+    /// <summary>
+    /// Returns the links whose text is a test name in backticks. A test name starts with a capital letter and contains
+    /// underscores and lowercase letters, which distinguishes it from names such as <c>ORDO_TOKEN</c> and <c>get_id</c>.
+    /// </summary>
+    public static IEnumerable<(string Method, string Target)> In(string page) =>
+        Link()
+            .Matches(page)
+            .Select(link => (Method: link.Groups["method"].Value, Target: link.Groups["target"].Value))
+            .Where(link => link.Method.Any(char.IsLower));
+
+    /// <summary>Checks whether C# source code declares a public test method with exactly this name.</summary>
+    public static bool IsDeclaredIn(string source, string method) =>
+        Declaration().Matches(source).Any(declaration => declaration.Groups["method"].Value == method);
+
+    [GeneratedRegex(
+        @"\[`(?<method>[A-Z]\w*_\w+)`\]\((?<target>[^)#\s]*)[^)]*\)",
+        RegexOptions.ExplicitCapture,
+        Patterns.LimitMs
+    )]
+    private static partial Regex Link();
+
+    [GeneratedRegex(
+        @"^ *public (async )?(void|Task|ValueTask) (?<method>\w+)\(",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture,
+        Patterns.LimitMs
+    )]
+    private static partial Regex Declaration();
+}
