@@ -182,7 +182,7 @@ internal sealed class NodeMachine
         return false;
     }
 
-    /// <summary>Checks that a request comes from a configured server, in a term that is neither stale nor absurd.</summary>
+    /// <summary>Checks that the sender is a configured server and the term is neither stale nor absurd.</summary>
     private bool IsPlausible(MemberId sender, int term) =>
         !sender.IsNone && term >= Math.Max(Term, 1) && term - Term <= MaxTermIncrease;
 

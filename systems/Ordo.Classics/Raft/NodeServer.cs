@@ -209,7 +209,7 @@ internal sealed class NodeServer : IAsyncDisposable
 
     private RaftService.RaftServiceClient ClientOf(MemberId server) => new(_channels[server.Value - 1]);
 
-    /// <summary>Forwards a write on <c>ClientService</c>, the only service on which a foreign leader accepts it.</summary>
+    /// <summary>Forwards a write on <c>ClientService</c>, because a foreign leader accepts it only there.</summary>
     private async Task<SetValResponse> ForwardAsync(MemberId leader, SetValRequest request)
     {
         var client = new ClientService.ClientServiceClient(_channels[leader.Value - 1]);

@@ -7,7 +7,7 @@ internal static partial class TestLinks
 {
     /// <summary>
     /// Returns the links whose text is a test name in backticks. A test name starts with a capital letter and contains
-    /// underscores and lowercase letters, which distinguishes it from names such as <c>ORDO_TOKEN</c> and <c>get_id</c>.
+    /// underscores and lowercase letters, unlike names such as <c>ORDO_TOKEN</c> and <c>get_id</c>.
     /// </summary>
     public static IEnumerable<(string Method, string Target)> In(string page) =>
         Link()

@@ -96,7 +96,8 @@ class Node(services.RaftServiceServicer):
         with self.lock:
             self.observe(request.term)
             is_shorter = request.last_index < len(self.log)
-            conflicts = 0 < request.last_index <= len(self.log) and self.term_at(request.last_index) != request.last_term
+            has_index = 0 < request.last_index <= len(self.log)
+            conflicts = has_index and self.term_at(request.last_index) != request.last_term
             granted = request.term == self.term and self.vote in (None, request.id) and not (is_shorter or conflicts)
             if granted:
                 self.vote = request.id
