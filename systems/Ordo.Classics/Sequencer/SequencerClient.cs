@@ -3,11 +3,11 @@ using Ordo.CommandLine;
 
 namespace Ordo.Classics.Sequencer;
 
-/// <summary>The interactive client (specs/s01 §6): one connection for each id.</summary>
+/// <summary>The interactive client. It opens one connection for each ID.</summary>
 internal static class SequencerClient
 {
     /// <summary>Reads commands until <c>quit</c> or the end of the input.</summary>
-    /// <exception cref="CommandException">The sequencer cannot be reached, or leaves without an answer.</exception>
+    /// <exception cref="CommandException">The sequencer cannot be reached, or does not return an ID.</exception>
     public static async Task RunAsync(HostAndPort sequencer, TextReader input, TextWriter output)
     {
         while (true)
@@ -29,11 +29,13 @@ internal static class SequencerClient
         await Connections.AskAsync(
             sequencer,
             "get",
-            $"no sequencer answers at {sequencer}: start one with 'ordo {SystemVerb.Name} sequencer'."
+            $"Cannot reach a sequencer at {sequencer}. Start one with 'ordo {SystemVerb.Name} sequencer'."
         ) switch
         {
-            "" => throw new CommandException($"{sequencer} has no id now: its own lines say why."),
+            "" => throw new CommandException(
+                $"The sequencer at {sequencer} closed the connection without an ID. Check its console."
+            ),
             var id when id.All(char.IsAsciiDigit) => id,
-            _ => throw new CommandException($"{sequencer} is no sequencer."),
+            _ => throw new CommandException($"The response from {sequencer} is not an ID. Check the address."),
         };
 }

@@ -1,165 +1,208 @@
 using System.CommandLine;
-using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Hosting;
 using Ordo.Systems;
 
 namespace Ordo.Classics.Sequencer;
 
-/// <summary><c>ordo classic sequencer</c>: ids for existing clients, delivered by every server (specs/s01).</summary>
+/// <summary>The command <c>ordo classic sequencer</c>, with its subcommands <c>server</c> and <c>client</c>.</summary>
 internal static class SequencerCommand
 {
-    /// <summary>The ids as messages, which whoever wants to may read with <c>ordo topic read</c>.</summary>
-    private const string Topic = "classic-sequencer";
+    /// <summary>The most threads that are reserved for servers that wait for the disk.</summary>
+    private const int MaxFlushThreads = 64;
 
-    /// <summary>
-    /// Ids that are kept for servers that are behind; one that is further behind joins where the others are.
-    /// </summary>
-    private static readonly TopicLimits Kept = new(MaxMessages: 100_000);
+    /// <summary>Each ID produces three lines per server, so the console can fall far behind.</summary>
+    private const int MaxWaitingLines = 100_000;
 
-    private static readonly LinePrinterOptions Many = new() { MaxWaiting = 100_000 };
+    private enum ServerPlacement
+    {
+        InThisProcess,
+        InChildProcesses,
+        External,
+    }
 
-    /// <summary>
-    /// How long a server process waits for the cluster. All servers start at once and compete for the cores, so the
-    /// first request can take many seconds.
-    /// </summary>
-    private static readonly TimeSpan ServerTimeout = TimeSpan.FromMinutes(1);
-
-    /// <summary>Builds the verb.</summary>
     public static Verb Create()
     {
-        var config = new Option<string?>("--config")
+        var configFile = new Option<string?>("--config")
         {
             Description =
-                "Python-style lines: HOST, sequencer_port, start_port, process_count. Default 127.0.0.1, 6000, 7000, 48.",
+                "Python-style lines: HOST, sequencer_port, start_port, process_count. "
+                + "Default 127.0.0.1, 6000, 7000, 48.",
             HelpName = "FILE",
         };
         var servers = VerbOptions.Number(
             "--servers",
-            "How many servers deliver each id; before the configuration's process_count.",
+            "The number of servers. It overrides process_count.",
             1,
             SequencerConfig.MaxServers
         );
-        var cluster = new ClusterOptions("sequencer");
+        var dataPath = CreateDataOption();
+        var processes = new Option<bool>("--processes")
+        {
+            Description = "Run each server in its own process, so that it can be killed.",
+        };
+        var external = new Option<bool>("--external-servers")
+        {
+            Description = "Start no servers. Broadcast to servers that you start yourself, such as the original ones.",
+        };
         var verb = new Verb(
             "sequencer",
-            "Hands out the ids 1, 2, 3, … over TCP, one for each connection, when every server has delivered it. Ctrl-C ends it; it goes on above the last id.",
+            "Issues the IDs 1, 2, 3, ... over TCP. A client gets its ID once every live server has delivered it.",
             "ordo classic sequencer",
             "ordo classic sequencer --config config.py --servers 5 --processes",
             "ordo classic sequencer client"
         )
         {
-            config,
+            configFile,
             servers,
-            cluster.Data,
-            cluster.Server,
-            cluster.Processes,
+            dataPath,
+            processes,
+            external,
             CreateServer(),
             CreateClient(),
         };
         verb.SetServer(
             async (parsed, stop) =>
             {
-                var settings = parsed.GetValue(config) is { } path
+                var placement = (parsed.GetValue(processes), parsed.GetValue(external)) switch
+                {
+                    (false, false) => ServerPlacement.InThisProcess,
+                    (true, false) => ServerPlacement.InChildProcesses,
+                    (false, true) => ServerPlacement.External,
+                    (true, true) => throw new CommandException(
+                        "Use either --processes or --external-servers, not both.",
+                        CommandException.Usage
+                    ),
+                };
+                var config = parsed.GetValue(configFile) is { } path
                     ? SequencerConfig.Read(path)
                     : SequencerConfig.Default;
-                settings = (settings with { Servers = (int)(parsed.GetValue(servers) ?? settings.Servers) }).Check();
-                await using var printer = new LinePrinter(parsed.InvocationConfiguration.Output, Many);
-                var api = parsed.GetValue(cluster.Server)
-                    ?? new HostAndPort("127.0.0.1", parsed.GetValue(cluster.Processes) ? ServerPorts.FindFree() : 0);
-                await using var order = await cluster.OpenAsync(parsed, stop, member => member.ApiPort = api.Port);
-                var ids = order.Client.Topic(Topic);
-                if (await ids.GetAsync(cancellationToken: stop) is null)
-                {
-                    await ids.CreateAsync(Kept, stop);
-                }
-
-                await using var delivering = parsed.GetValue(cluster.Processes)
-                    ? await StartAsync(settings, api, printer, stop)
-                    : await DeliveringServer.ListenAsync(ids, settings.ServerAddresses, printer.Print, stop);
-                await order.RunAsync(
-                    end =>
-                        new IdSequencer(ids, [.. settings.ServerAddresses], printer.Print).RunAsync(
-                            settings.Address,
-                            end
-                        ),
-                    stop
-                );
+                config = (config with { Servers = (int)(parsed.GetValue(servers) ?? config.Servers) }).Check();
+                await using var printer = CreatePrinter();
+                await RunAsync(config, parsed.GetRequiredValue(dataPath), placement, printer.Print, stop);
             }
         );
         return verb;
     }
 
-    private static async Task<IAsyncDisposable> StartAsync(
+    private static async Task RunAsync(
         SequencerConfig config,
-        HostAndPort api,
-        LinePrinter printer,
+        string dataPath,
+        ServerPlacement placement,
+        Action<string> print,
         CancellationToken stop
     )
     {
-        var servers = new ServerProcesses(
-            config.ServerAddresses.Select(address =>
-                (string[])[SystemVerb.Name, "sequencer", "server", $"{address}", $"{api}"]
-            ),
-            (_, line) => printer.Print(line)
+        var data = new DataDirectory(dataPath);
+        using var journal = data.OpenSequencer(config.ServerPorts, out var node);
+        if (node.IsNew && placement != ServerPlacement.External)
+        {
+            data.EnsureNothingDelivered(config.ServerPorts);
+        }
+
+        using var clients = new Listener(config.Address, SequencerHost.MaxClients);
+        var sequencer = new SequencerHost(node, journal, config.ServerAddresses, print);
+        await (
+            placement switch
+            {
+                ServerPlacement.InThisProcess => RunWithServersAsync(config, data, RunSequencerAsync, print, stop),
+                ServerPlacement.InChildProcesses => RunWithChildrenAsync(
+                    config,
+                    dataPath,
+                    RunSequencerAsync,
+                    print,
+                    stop
+                ),
+                _ => RunSequencerAsync(stop),
+            }
         );
-        try
-        {
-            await servers.StartedAsync(stop);
-            return servers;
-        }
-        catch
-        {
-            await servers.DisposeAsync();
-            throw;
-        }
+
+        Task RunSequencerAsync(CancellationToken token) => sequencer.RunAsync(clients, token);
     }
+
+    private static async Task RunWithServersAsync(
+        SequencerConfig config,
+        DataDirectory data,
+        Func<CancellationToken, Task> runSequencer,
+        Action<string> print,
+        CancellationToken stop
+    )
+    {
+        // A flush blocks a thread of the pool. Without extra threads, the servers would flush one after another.
+        ThreadPool.GetMinThreads(out var workerThreads, out var ioThreads);
+        ThreadPool.SetMinThreads(workerThreads + Math.Min(config.Servers, MaxFlushThreads), ioThreads);
+
+        using var connections = ServerHost.CreateConnectionTable(config.Servers);
+        List<Func<CancellationToken, Task>> loops = [];
+        foreach (var address in config.ServerAddresses)
+        {
+            loops.Add(token => ServerHost.RunAsync(address, data, connections, print, token));
+        }
+
+        await TaskGroup.RunAsync([.. loops, runSequencer], stop);
+    }
+
+    private static async Task RunWithChildrenAsync(
+        SequencerConfig config,
+        string dataPath,
+        Func<CancellationToken, Task> runSequencer,
+        Action<string> print,
+        CancellationToken stop
+    )
+    {
+        ServerPorts.EnsureFree(config.ServerAddresses);
+        var commands = config.ServerAddresses.Select(address =>
+            (string[])[SystemVerb.Name, "sequencer", "server", $"{address}", "--data", dataPath]
+        );
+        await using var children = new ServerProcesses(commands, (_, line) => print(line));
+
+        // There is no timeout, because a busy machine may take arbitrarily long. A child that fails ends the wait.
+        await children.StartedAsync(stop);
+        await runSequencer(stop);
+    }
+
+    private static LinePrinter CreatePrinter() =>
+        new(
+            StandardOutput.OpenBuffered(),
+            new LinePrinterOptions
+            {
+                MaxWaiting = MaxWaitingLines,
+                Lost = count => $"{count} lines were omitted, because the console is too slow.",
+            }
+        );
+
+    private static Option<string> CreateDataOption() =>
+        new("--data")
+        {
+            Description = "The data directory. Default ./ordo-data/sequencer.",
+            HelpName = "DIR",
+            DefaultValueFactory = _ => Path.Combine("ordo-data", "sequencer"),
+        };
 
     private static Verb CreateServer()
     {
-        var address = new Argument<string>("address")
-        {
-            Description = "Where the sequencer expects it.",
-            HelpName = "HOST:PORT",
-        };
-        var member = new Argument<string>("member")
-        {
-            Description = "A member of the cluster that keeps the ids.",
-            HelpName = "HOST:PORT",
-        };
+        var address = VerbOptions.Address("address", "The address to listen on.");
+        var dataPath = CreateDataOption();
         var verb = new Verb(
             "server",
-            "Runs one of the servers, in a process of its own.",
-            "ordo classic sequencer server 127.0.0.1:7003 127.0.0.1:7410"
+            "Runs one server, which delivers the IDs of any sequencer in order.",
+            "ordo classic sequencer server 127.0.0.1:7003"
         )
         {
             address,
-            member,
+            dataPath,
         };
         verb.SetServer(
             async (parsed, stop) =>
             {
-                await using var printer = new LinePrinter(parsed.InvocationConfiguration.Output, Many);
-                await using var order = await SystemCluster.JoinAsync(
-                    Read(parsed.GetRequiredValue(member)),
-                    ServerTimeout,
-                    stop
-                );
-                await using var server = await DeliveringServer.ListenAsync(
-                    order.Client.Topic(Topic),
-                    [ServerPorts.Resolve(Read(parsed.GetRequiredValue(address)))],
-                    printer.Print,
-                    stop
-                );
-                await Task.Delay(Timeout.InfiniteTimeSpan, stop);
+                var endPoint = ServerPorts.Resolve(parsed.GetRequiredValue(address));
+                var data = new DataDirectory(parsed.GetRequiredValue(dataPath));
+                await using var printer = CreatePrinter();
+                using var connections = ServerHost.CreateConnectionTable(servers: 1);
+                await ServerHost.RunAsync(endPoint, data, connections, printer.Print, stop);
             }
         );
         return verb;
-
-        static HostAndPort Read(string text) =>
-            HostAndPort.TryParse(text, out var read)
-                ? read
-                : throw new CommandException($"'{text}' is no HOST:PORT.", CommandException.Usage);
     }
 
     private static Verb CreateClient()
@@ -170,7 +213,7 @@ internal static class SequencerCommand
         );
         var verb = new Verb(
             "client",
-            "Asks for ids, one for each 'get'.",
+            "Requests one ID for each 'get' that you type.",
             "ordo classic sequencer client",
             "ordo classic sequencer client --sequencer 127.0.0.1:6000"
         )

@@ -4,12 +4,12 @@ using Ordo.CommandLine;
 
 namespace Ordo.Classics.Sequencer;
 
-/// <summary>Where the sequencer and its servers listen (specs/s01 §3).</summary>
+/// <summary>Where the sequencer and its servers listen.</summary>
 internal sealed record SequencerConfig(IPAddress Host, int SequencerPort, int StartPort, int Servers)
 {
     public const int MaxServers = 1000;
 
-    /// <summary>The names of the published configuration, and those of its sibling.</summary>
+    /// <summary>The names of each setting in the two original programs.</summary>
     private static readonly string[][] Names =
     [
         ["HOST"],
@@ -22,11 +22,12 @@ internal sealed record SequencerConfig(IPAddress Host, int SequencerPort, int St
 
     public IPEndPoint Address => new(Host, SequencerPort);
 
-    public IEnumerable<IPEndPoint> ServerAddresses =>
-        Enumerable.Range(StartPort, Servers).Select(port => new IPEndPoint(Host, port));
+    public IEnumerable<int> ServerPorts => Enumerable.Range(StartPort, Servers);
 
-    /// <summary>Reads <c>name = value</c> lines as Python has them.</summary>
-    /// <exception cref="CommandException">The file cannot be read, or lacks a name, or a value is none.</exception>
+    public IEnumerable<IPEndPoint> ServerAddresses => ServerPorts.Select(port => new IPEndPoint(Host, port));
+
+    /// <summary>Reads a file of Python-style <c>name = value</c> lines.</summary>
+    /// <exception cref="CommandException">A setting is missing or invalid.</exception>
     public static SequencerConfig Read(string path) => Parse(File.ReadLines(path), path);
 
     internal static SequencerConfig Parse(IEnumerable<string> lines, string path)
@@ -40,7 +41,7 @@ internal sealed record SequencerConfig(IPAddress Host, int SequencerPort, int St
         var config = new SequencerConfig(
             host == "localhost" ? IPAddress.Loopback
                 : IPAddress.TryParse(host, out var address) ? address
-                : throw Wrong(Names[0], host, "an IP address or localhost"),
+                : throw Invalid(Names[0], host, "an IP address or localhost"),
             Number(Names[1], IPEndPoint.MaxPort),
             Number(Names[2], IPEndPoint.MaxPort),
             Number(Names[3], MaxServers)
@@ -56,20 +57,21 @@ internal sealed record SequencerConfig(IPAddress Host, int SequencerPort, int St
             && number >= 1
             && number <= max
                 ? number
-                : throw Wrong(names, Text(names), $"1 to {max}");
+                : throw Invalid(names, Text(names), $"1 to {max}");
 
-        CommandException Wrong(string[] names, string value, string allowed) =>
+        CommandException Invalid(string[] names, string value, string allowed) =>
             new($"{path}: {names[0]} is '{value}'; allowed: {allowed}.");
     }
 
-    /// <exception cref="CommandException">Two would listen on one port.</exception>
+    /// <exception cref="CommandException">The ports overlap or are out of range.</exception>
     public SequencerConfig Check()
     {
         var last = StartPort + Servers - 1;
         return last <= IPEndPoint.MaxPort && (SequencerPort < StartPort || SequencerPort > last)
             ? this
             : throw new CommandException(
-                $"{Servers} servers listen on the ports from {StartPort} to {last}, which must end at {IPEndPoint.MaxPort} and leave out the sequencer's, {SequencerPort}."
+                $"{Servers} servers need the ports from {StartPort} to {last}. "
+                    + $"The range must not exceed {IPEndPoint.MaxPort} or include the sequencer's port {SequencerPort}."
             );
     }
 }

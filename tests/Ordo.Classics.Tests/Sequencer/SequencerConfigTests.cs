@@ -3,7 +3,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Classics.Tests.Sequencer;
 
-/// <summary>The file of specs/s01 §3.</summary>
+/// <summary>The configuration file of the sequencer.</summary>
 public sealed class SequencerConfigTests
 {
     [Theory]
@@ -21,9 +21,10 @@ public sealed class SequencerConfigTests
         "7003",
         "7000",
         "4",
-        "4 servers listen on the ports from 7000 to 7003, which must end at 65535 and leave out the sequencer's, 7003."
+        "4 servers need the ports from 7000 to 7003. "
+            + "The range must not exceed 65535 or include the sequencer's port 7003."
     )]
-    public void What_is_wrong_is_one_line(string port, string start, string? servers, string message)
+    public void An_invalid_file_is_reported_in_one_line(string port, string start, string? servers, string message)
     {
         string[] lines =
         [

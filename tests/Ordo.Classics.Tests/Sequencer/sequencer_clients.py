@@ -1,17 +1,17 @@
-"""Clients of a sequencer (specs/s01, section 4): each connection says "get", or nothing, and receives its id alone.
+"""Clients of a sequencer. Each connection sends "get" or nothing, and receives its ID with a single read.
 
-Prints the ids, one in a line, as they come. Arguments: port, connections, how many of them at once, and what they say.
+Prints one ID per line. Arguments: the port, the number of connections, how many are open at once, and what they send.
 """
 import socket
 import sys
 import threading
 
-port, connections, at_once, says = int(sys.argv[1]), int(sys.argv[2]), int(sys.argv[3]), sys.argv[4]
+port, connections, at_once, request = int(sys.argv[1]), int(sys.argv[2]), int(sys.argv[3]), sys.argv[4]
 lock = threading.Lock()
 left = connections
 
 
-def ask():
+def get_ids():
     global left
     while True:
         with lock:
@@ -19,14 +19,14 @@ def ask():
                 return
             left -= 1
         with socket.create_connection(("localhost", port)) as sequencer:
-            if says == "get":
+            if request == "get":
                 sequencer.sendall(b"get")
-            answer = sequencer.recv(1024).decode()
+            response = sequencer.recv(1024).decode()
         with lock:
-            print(answer)
+            print(response)
 
 
-threads = [threading.Thread(target=ask) for _ in range(at_once)]
+threads = [threading.Thread(target=get_ids) for _ in range(at_once)]
 for thread in threads:
     thread.start()
 for thread in threads:

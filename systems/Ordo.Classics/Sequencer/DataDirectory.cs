@@ -1,0 +1,79 @@
+using Ordo.Classics.Hosting;
+using Ordo.Classics.Machine.Sequencer;
+using Ordo.CommandLine;
+
+namespace Ordo.Classics.Sequencer;
+
+/// <summary>The data directory. It contains the journals <c>sequencer</c> and <c>server-PORT</c>.</summary>
+internal sealed class DataDirectory
+{
+    private const string SequencerName = "sequencer";
+    private const string ServerPrefix = "server-";
+
+    private readonly string _path;
+
+    /// <exception cref="CommandException">The directory contains something else.</exception>
+    public DataDirectory(string path)
+    {
+        _path = path;
+        foreach (var entry in Directory.Exists(path) ? Directory.GetFileSystemEntries(path) : [])
+        {
+            var name = Path.GetFileName(entry);
+            var isJournal = name == SequencerName || name.StartsWith(ServerPrefix, StringComparison.Ordinal);
+            var isFromOperatingSystem = name == "lost+found" || name.StartsWith('.');
+            if (!isJournal && !isFromOperatingSystem)
+            {
+                throw new CommandException(
+                    $"The data directory {path} contains '{name}', so it belongs to another program or to an earlier "
+                        + "version of the sequencer. Choose an empty directory with --data. IDs start at 1 there."
+                );
+            }
+        }
+    }
+
+    /// <summary>Opens the sequencer's journal and restores the sequencer from it.</summary>
+    /// <exception cref="CommandException">The journal is in use or damaged.</exception>
+    public Journal OpenSequencer(IEnumerable<int> ports, out SequencerNode node) =>
+        Open(SequencerName, records => new SequencerNode(ports, records), out node);
+
+    /// <summary>Opens a server's journal and restores the server from it.</summary>
+    /// <exception cref="CommandException">The journal is in use or damaged.</exception>
+    public Journal OpenServer(int port, out ServerNode node) =>
+        Open(ServerPrefix + port, records => new ServerNode(records), out node);
+
+    /// <summary>Checks that a sequencer that has issued nothing is really new, and has not lost its journal.</summary>
+    /// <exception cref="CommandException">One of the servers has delivered an ID.</exception>
+    public void EnsureNothingDelivered(IEnumerable<int> ports)
+    {
+        foreach (var port in ports.Where(port => Directory.Exists(Path.Combine(_path, ServerPrefix + port))))
+        {
+            using var journal = OpenServer(port, out var server);
+            if (server.Delivered > 0)
+            {
+                throw new CommandException(
+                    $"Server {port} has delivered ID {server.Delivered}, but the sequencer has no record of it and "
+                        + $"would issue it again. Restore {Path.Combine(_path, SequencerName)}, or choose an empty "
+                        + "directory with --data."
+                );
+            }
+        }
+    }
+
+    private Journal Open<TNode>(string name, Func<IReadOnlyList<byte[]>, TNode> restore, out TNode node)
+    {
+        var directory = Path.Combine(_path, name);
+        var journal = Journal.Open(directory, out var records);
+        try
+        {
+            node = restore(records);
+            return journal;
+        }
+        catch (FormatException error)
+        {
+            journal.Dispose();
+            throw new CommandException(
+                $"Cannot use {directory}. {error.Message} Choose another directory with --data."
+            );
+        }
+    }
+}

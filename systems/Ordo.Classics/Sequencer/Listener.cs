@@ -1,0 +1,73 @@
+using System.Net;
+using System.Net.Sockets;
+using Ordo.Hosting;
+
+namespace Ordo.Classics.Sequencer;
+
+/// <summary>A TCP port that starts a handler for each connection.</summary>
+/// <remarks>It uses a plain socket instead of Kestrel, because dozens of server processes may start at once.</remarks>
+internal sealed class Listener : IDisposable
+{
+    private static readonly TimeSpan AcceptRetryDelay = TimeSpan.FromMilliseconds(10);
+
+    private readonly Socket _socket;
+    private readonly SemaphoreSlim _freeHandlers;
+
+    /// <summary>Starts listening. Connections wait in the backlog until <see cref="RunAsync"/> is called.</summary>
+    /// <param name="maxHandlers">How many handlers may run at once. Further connections wait in the backlog.</param>
+    /// <exception cref="PortException">The port is taken, or the address does not belong to this machine.</exception>
+    public Listener(IPEndPoint address, int maxHandlers)
+    {
+        _freeHandlers = new SemaphoreSlim(maxHandlers);
+        _socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            // .NET sets SO_REUSEADDR on Unix, so connections in TIME_WAIT do not prevent a restart.
+            _socket.Bind(address);
+            _socket.Listen();
+        }
+        catch (SocketException error)
+        {
+            _socket.Dispose();
+            throw new PortException(
+                error.SocketErrorCode == SocketError.AddressAlreadyInUse
+                    ? $"The address {address} is taken. Stop the program that listens there, or choose another port."
+                    : $"Cannot listen on {address}: {error.Message}. Choose another host or port."
+            );
+        }
+    }
+
+    /// <summary>Accepts connections until it is canceled.</summary>
+    /// <param name="handle">Takes ownership of a connection. It must handle that connection's errors.</param>
+    public async Task RunAsync(Func<Socket, CancellationToken, Task> handle, CancellationToken stop)
+    {
+        while (true)
+        {
+            await _freeHandlers.WaitAsync(stop);
+            try
+            {
+                _ = HandleAsync(await _socket.AcceptAsync(stop));
+            }
+            catch (SocketException)
+            {
+                // The peer has already reset the connection, or the process has run out of file descriptors.
+                _freeHandlers.Release();
+                await Task.Delay(AcceptRetryDelay, stop);
+            }
+        }
+
+        async Task HandleAsync(Socket connection)
+        {
+            try
+            {
+                await handle(connection, stop);
+            }
+            finally
+            {
+                _freeHandlers.Release();
+            }
+        }
+    }
+
+    public void Dispose() => _socket.Dispose();
+}

@@ -1,0 +1,26 @@
+namespace Ordo.Classics.Sequencer;
+
+/// <summary>Runs loops that depend on each other.</summary>
+internal static class TaskGroup
+{
+    /// <summary>Runs all loops until one ends. It then cancels the others and rethrows that loop's error.</summary>
+    /// <remarks>The loops start in order. If one fails before its first wait, the later ones do not start.</remarks>
+    public static async Task RunAsync(IReadOnlyList<Func<CancellationToken, Task>> loops, CancellationToken stop)
+    {
+        using var group = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        List<Task> tasks = [];
+        foreach (var loop in loops)
+        {
+            tasks.Add(loop(group.Token));
+            if (tasks[^1].IsCompleted)
+            {
+                break;
+            }
+        }
+
+        var first = await Task.WhenAny(tasks);
+        await group.CancelAsync();
+        await Task.WhenAll(tasks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await first;
+    }
+}

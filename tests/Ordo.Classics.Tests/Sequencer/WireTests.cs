@@ -1,0 +1,32 @@
+using System.Text;
+using Ordo.Classics.Sequencer;
+
+namespace Ordo.Classics.Tests.Sequencer;
+
+/// <summary>The messages between the sequencer and its servers.</summary>
+public sealed class WireTests
+{
+    [Theory]
+    [InlineData("17", 17L)]
+    [InlineData("17\n", 17L)]
+    [InlineData("9223372036854775807", long.MaxValue)]
+    [InlineData("9223372036854775808", null)]
+    [InlineData("0", null)]
+    [InlineData("-1", null)]
+    [InlineData("1 2", null)]
+    [InlineData("get", null)]
+    [InlineData("", null)]
+    public void Only_a_positive_number_is_an_ID(string message, long? id) =>
+        Assert.Equal(id, Wire.ParseId(Encoding.ASCII.GetBytes(message)));
+
+    [Theory]
+    [InlineData("9", 9L)]
+    [InlineData("91011", 11L)]
+    [InlineData("91", null)]
+    [InlineData("911", null)]
+    [InlineData("10", null)]
+    [InlineData("HTTP/1.1 400", null)]
+    [InlineData("", null)]
+    public void An_acknowledgment_is_a_run_of_IDs_that_starts_with_the_one_sent(string response, long? last) =>
+        Assert.Equal(last, Wire.ParseAcknowledgment(Encoding.ASCII.GetBytes(response), sentId: 9));
+}
