@@ -8,9 +8,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Benchmarks;
 
-/// <summary>
-/// Takes ids from a server that gives one to each connection (specs/s01), and checks that none comes twice.
-/// </summary>
+/// <summary>Requests IDs from a sequencer, one per connection, and checks that none is repeated.</summary>
 internal static class TcpIdsBench
 {
     public static async Task<(int Ids, double PerSecond)> RunAsync(
@@ -33,7 +31,7 @@ internal static class TcpIdsBench
                         var id = await AskAsync(address, stop);
                         if (!ids.TryAdd(id, true))
                         {
-                            throw new CommandException($"The id {id} came twice.");
+                            throw new CommandException($"ID {id} was issued twice.");
                         }
                     }
                 })

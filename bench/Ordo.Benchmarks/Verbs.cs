@@ -241,30 +241,41 @@ internal static class Verbs
         return verb;
     }
 
-    /// <summary>A server that gives an id to each connection.</summary>
+    /// <summary>The start-up time and the throughput of the fixed sequencer.</summary>
     public static Verb CreateTcpIds()
     {
-        var callers = VerbOptions.Number("--callers", "How many ask at once. Default 64.", 1, 10_000);
-        var seconds = VerbOptions.Seconds("--seconds", "How long. Default 5.", 0.1, 3600);
+        var servers = VerbOptions.Number("--servers", "The number of servers. Default 5.", 1, 1000);
+        var processes = new Option<bool>("--processes") { Description = "Run each server in its own process." };
+        var callers = VerbOptions.Number("--callers", "The number of concurrent clients. Default 64.", 1, 10_000);
+        var seconds = VerbOptions.Seconds("--seconds", "The duration of the load. Default 5.", 0.1, 3600);
         var verb = new Verb(
             "tcp-ids",
-            "Takes ids from a running sequencer of specs/s01, a connection for each, and checks that none comes twice.",
-            $"{Typed} tcp-ids --callers 64"
+            "Starts the fixed sequencer, measures its start-up time and throughput, and checks that no ID is repeated.",
+            $"{Typed} tcp-ids --servers 5 --callers 64",
+            $"{Typed} tcp-ids --servers 48 --processes"
         )
         {
+            servers,
+            processes,
             callers,
             seconds,
         };
         verb.SetAction(
             async (parsed, stop) =>
             {
+                var serverCount = (int)(parsed.GetValue(servers) ?? 5);
+                await using var sequencer = new RunningSequencer(serverCount, parsed.GetValue(processes));
+                var startup = await sequencer.WaitUntilReadyAsync(stop);
+                Console.Out.WriteLine($"Ready with {serverCount} servers after {startup.TotalSeconds:F2} s.");
                 var (ids, perSecond) = await TcpIdsBench.RunAsync(
-                    new HostAndPort("127.0.0.1", 6000),
+                    sequencer.Address,
                     (int)(parsed.GetValue(callers) ?? 64),
                     parsed.GetValue(seconds) ?? TimeSpan.FromSeconds(5),
                     stop
                 );
-                Console.Out.WriteLine($"{ids} ids, {perSecond:F0} a second; none came twice.");
+                Console.Out.WriteLine(
+                    $"{ids} distinct IDs, {perSecond:F0} per second. Servers were skipped {sequencer.Skips} times."
+                );
                 return 0;
             }
         );
