@@ -1,25 +1,28 @@
-using System.Buffers;
 using System.Text;
 
 namespace Ordo.Classics.Files;
 
-/// <summary>
-/// A message of the published protocol (specs/s03 §4): parts in base64, joined by <c>-</c>, without an end.
-/// </summary>
+/// <summary>The encoding on all three ports: a list of strings, each in base64, joined by <c>-</c>.</summary>
 internal static class Base64Message
 {
-    public static string Write(string part) => Convert.ToBase64String(Encoding.UTF8.GetBytes(part));
+    public static string Encode(params IEnumerable<string> elements) =>
+        string.Join('-', elements.Select(element => Convert.ToBase64String(Encoding.UTF8.GetBytes(element))));
 
-    /// <summary>Whether a line has ended: a client may say so.</summary>
-    public static bool HasEnd(ReadOnlySequence<byte> received) => received.PositionOf((byte)'\n') is not null;
-
-    /// <summary>The first part; null when it is not whole, or none.</summary>
-    public static string? ReadFirst(ReadOnlySequence<byte> received)
+    /// <summary>Returns the elements, or null if one of them is not complete base64. Line ends are ignored.</summary>
+    public static string[]? Decode(string message)
     {
-        var text = Encoding.ASCII.GetString(received).TrimEnd('\r', '\n').Split('-')[0];
-        var bytes = new byte[text.Length];
-        return text.Length > 0 && Convert.TryFromBase64String(text, bytes, out var count)
-            ? Encoding.UTF8.GetString(bytes, 0, count)
-            : null;
+        var elements = message.Split('-');
+        var bytes = new byte[message.Length];
+        for (var index = 0; index < elements.Length; index++)
+        {
+            if (!Convert.TryFromBase64String(elements[index], bytes, out var count))
+            {
+                return null;
+            }
+
+            elements[index] = Encoding.UTF8.GetString(bytes, 0, count);
+        }
+
+        return elements;
     }
 }

@@ -1,16 +1,15 @@
-using System.Buffers;
 using System.Globalization;
-using System.Text;
 using Ordo.Classics.Hosting;
+using Ordo.Classics.Machine.Files;
 using Ordo.CommandLine;
 
 namespace Ordo.Classics.Files;
 
-/// <summary>The interactive client (specs/s03 §3): one connection for each command.</summary>
+/// <summary>The interactive client. It opens one connection for each command.</summary>
 internal static class FilesClient
 {
     /// <summary>Reads commands until <c>exit</c> or the end of the input.</summary>
-    /// <exception cref="CommandException">The server cannot be reached, or leaves without an answer.</exception>
+    /// <exception cref="CommandException">The server cannot be reached, or does not respond.</exception>
     public static async Task RunAsync(HostAndPort server, TextReader input, TextWriter output)
     {
         output.WriteLine($"Connecting to: host={server.Host} and port={server.Port}");
@@ -46,7 +45,7 @@ internal static class FilesClient
                     break;
                 case var _ when FileCommand.TryParse(line, out _):
                     output.WriteLine("CLIENT: SERVER RESPONSE:");
-                    output.WriteLine(await AskAsync(server, line));
+                    output.WriteLine(await SendAsync(server, line));
                     break;
                 default:
                     output.WriteLine($"CLIENT: ERROR: INVALID COMMAND '{line}'");
@@ -55,14 +54,17 @@ internal static class FilesClient
         }
     }
 
-    private static async Task<string> AskAsync(HostAndPort server, string line)
+    private static async Task<string> SendAsync(HostAndPort server, string line)
     {
-        var answer = await Connections.AskAsync(
+        var response = await Connections.AskAsync(
             server,
-            Base64Message.Write(line),
-            $"no server answers at {server}: start some with 'ordo {SystemVerb.Name} files'."
+            Base64Message.Encode(line),
+            $"Cannot reach a server at {server}. Start one with 'ordo {SystemVerb.Name} files'."
         );
-        return Base64Message.ReadFirst(new ReadOnlySequence<byte>(Encoding.ASCII.GetBytes(answer)))
-            ?? throw new CommandException($"{server} is no server of files.");
+        return Base64Message.Decode(response) is [{ Length: > 0 } text, ..]
+            ? text
+            : throw new CommandException(
+                $"{server} sent no valid response, so the outcome is unknown. Check that it is the client port of a running server."
+            );
     }
 }

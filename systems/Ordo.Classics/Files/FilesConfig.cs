@@ -1,25 +1,23 @@
 using System.Globalization;
 using System.Net;
 using Ordo.CommandLine;
-using Ordo.Server.Options;
 
 namespace Ordo.Classics.Files;
 
-/// <summary>
-/// A server and its ports (specs/s03 §2): for the other servers, for the API of the member that it is, and for clients.
-/// </summary>
-internal sealed record FilesServer(int Number, string Host, int ServerPort, int LeaderPort, int ClientPort)
-{
-    /// <summary>The member that keeps the order here; members count from 1.</summary>
-    public MemberEntry Member => new(Number + 1, Host, LeaderPort, ServerPort, $"server-{Number}");
-}
+/// <summary>One line of the configuration file.</summary>
+/// <param name="Number">The number of the server.</param>
+/// <param name="Host">The address on which it listens.</param>
+/// <param name="ServerPort">The port for elections.</param>
+/// <param name="LeaderPort">The port to which followers connect while this server leads.</param>
+/// <param name="ClientPort">The port for clients.</param>
+internal sealed record FilesServer(int Number, string Host, int ServerPort, int LeaderPort, int ClientPort);
 
-/// <summary>All servers, one a line.</summary>
+/// <summary>The configuration file, which lists one server per line.</summary>
 internal static class FilesConfig
 {
-    private const int MaxNumber = 254; // Members are numbered up to 255.
+    private const int MaxNumber = 254;
 
-    /// <summary>What holds in an empty folder.</summary>
+    /// <summary>The configuration that is written if the file is missing.</summary>
     public const string Default = """
         0 localhost 2000 2001 2002
         1 localhost 2100 2101 2102
@@ -27,11 +25,11 @@ internal static class FilesConfig
 
         """;
 
-    /// <exception cref="CommandException">The file cannot be read, or a line is no server.</exception>
+    /// <exception cref="CommandException">The file cannot be read, or a line is invalid.</exception>
     public static IReadOnlyList<FilesServer> Read(string path)
     {
         var servers = File.ReadLines(path)
-            .Select((line, place) => (Line: line, Number: place + 1))
+            .Select((line, index) => (Line: line, Number: index + 1))
             .Where(line => !string.IsNullOrWhiteSpace(line.Line))
             .Select(line =>
                 Parse(line.Line)

@@ -1,0 +1,139 @@
+using System.Buffers;
+using System.Buffers.Text;
+using System.Collections.Concurrent;
+using System.IO.Pipelines;
+using System.Text;
+using Microsoft.AspNetCore.Connections;
+using Ordo.Classics.Hosting;
+using Ordo.Classics.Machine;
+using Ordo.Classics.Machine.Files;
+
+namespace Ordo.Classics.Files;
+
+/// <summary>The client port. Each connection carries one command and its response.</summary>
+internal sealed class ClientPort(NodeLoop<Message> loop, Action<string> print, CancellationToken stop)
+{
+    /// <summary>The length of the longest command in base64.</summary>
+    private const int MaxRequestBytes = FileCommand.MaxLength / 3 * 4;
+
+    /// <summary>A long response is encoded and sent in chunks of this many characters.</summary>
+    private const int ResponseChunkLength = 16 * 1024;
+
+    /// <summary>
+    /// How long a client may take to send its whole request, or to receive one chunk of the response.
+    /// </summary>
+    private static readonly TimeSpan ClientTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// A request has no terminator. It is complete if it is valid base64 and this much silence follows.
+    /// </summary>
+    private static readonly TimeSpan EndOfRequestSilence = TimeSpan.FromMilliseconds(30);
+
+    /// <summary>There is at most one entry per connection, and the listener limits the connections.</summary>
+    private readonly ConcurrentDictionary<Address, TaskCompletionSource<string>> _waiting = new();
+    private long _requestCount;
+
+    public void Respond(Address client, ClientResponse response)
+    {
+        if (_waiting.TryRemove(client, out var waiting))
+        {
+            waiting.SetResult(response.Text);
+        }
+    }
+
+    public async Task ServeAsync(ConnectionContext client)
+    {
+        print($"CLIENT_LISTENER: GOT CONNECTION FROM {client.RemoteEndPoint}");
+        try
+        {
+            if (await ReadRequestAsync(client.Transport.Input) is { } line)
+            {
+                await WriteResponseAsync(client.Transport.Output, await ExecuteAsync(line));
+                await client.LeftAsync();
+            }
+        }
+        catch (Exception error) when (error is IOException or OperationCanceledException)
+        {
+            client.Abort(); // The client has left or timed out, or the server is stopping.
+        }
+    }
+
+    /// <summary>
+    /// Returns the command line, which is empty if the request is invalid, or null if nothing was sent.
+    /// </summary>
+    private async Task<string?> ReadRequestAsync(PipeReader input)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        timeout.CancelAfter(ClientTimeout);
+        string? line = null;
+        while (true)
+        {
+            using var silence = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token);
+            if (line is not null)
+            {
+                silence.CancelAfter(EndOfRequestSilence);
+            }
+
+            ReadResult read;
+            try
+            {
+                read = await input.ReadAsync(silence.Token);
+            }
+            catch (OperationCanceledException)
+                when (silence.IsCancellationRequested && !timeout.IsCancellationRequested)
+            {
+                return line;
+            }
+
+            var buffer = read.Buffer;
+            var isEmpty = buffer.IsEmpty;
+            var isTooLong = buffer.Length > MaxRequestBytes;
+            var hasEnded = read.IsCompleted || isTooLong || buffer.PositionOf((byte)'\n') is not null;
+            line = isTooLong ? null : Base64Message.Decode(Encoding.ASCII.GetString(buffer))?[0];
+            input.AdvanceTo(hasEnded ? buffer.End : buffer.Start, buffer.End);
+            if (hasEnded)
+            {
+                return isEmpty ? null : line ?? "";
+            }
+        }
+    }
+
+    /// <summary>A short response takes one write, because the original client receives only once.</summary>
+    private async Task WriteResponseAsync(PipeWriter output, string response)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var encoder = Encoding.UTF8.GetEncoder();
+        var bytes = new byte[Encoding.UTF8.GetMaxByteCount(Math.Min(response.Length, ResponseChunkLength)) + 2];
+        var carriedCount = 0;
+        for (var start = 0; start < response.Length; start += ResponseChunkLength)
+        {
+            var chunk = response.AsSpan(start, Math.Min(response.Length - start, ResponseChunkLength));
+            var isLast = start + chunk.Length == response.Length;
+            var count = carriedCount + encoder.GetBytes(chunk, bytes.AsSpan(carriedCount), flush: isLast);
+            var destination = output.GetSpan(Base64.GetMaxEncodedToUtf8Length(count));
+            Base64.EncodeToUtf8(bytes.AsSpan(0, count), destination, out var consumed, out var written, isLast);
+            output.Advance(written);
+
+            // Base64 encodes groups of three bytes. The rest is carried over to the next chunk.
+            carriedCount = count - consumed;
+            bytes.AsSpan(consumed, carriedCount).CopyTo(bytes);
+            timeout.CancelAfter(ClientTimeout);
+            await output.FlushAsync(timeout.Token);
+        }
+    }
+
+    private async Task<string> ExecuteAsync(string line)
+    {
+        if (!FileCommand.TryParse(line, out var command))
+        {
+            return $"    SERVER: ERROR: INVALID COMMAND '{line}'\n";
+        }
+
+        print($"MAIN_WORKER: CARRYING OUT TASK: {line}");
+        var client = Address.Client(Interlocked.Increment(ref _requestCount));
+        var response = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _waiting[client] = response;
+        await loop.ReceiveAsync(client, new ClientRequest(command), stop);
+        return await response.Task.WaitAsync(stop);
+    }
+}

@@ -1,0 +1,145 @@
+using System.Text;
+using Microsoft.AspNetCore.Connections;
+using Ordo.Classics.Hosting;
+using Ordo.Classics.Machine;
+using Ordo.Classics.Machine.Files;
+using Ordo.CommandLine;
+using Ordo.Hosting;
+
+namespace Ordo.Classics.Files;
+
+/// <summary>Connects a <see cref="FilesNode"/> to its journal, its history file and its three ports.</summary>
+internal sealed class FilesHost
+{
+    private const int MaxPeerConnections = 1024;
+    private const int MaxClientConnections = 10_000;
+
+    private readonly HistoryFile _historyFile;
+    private readonly NodeLoop<Message> _loop;
+    private readonly ServerPort _serverPort;
+    private readonly LeaderPort _leaderPort;
+    private readonly ClientPort _clientPort;
+
+    private FilesHost(
+        FilesNode node,
+        IReadOnlyList<FilesServer> peers,
+        Journal journal,
+        HistoryFile historyFile,
+        Action<string> print,
+        CancellationToken stop
+    )
+    {
+        _historyFile = historyFile;
+        _loop = new NodeLoop<Message>(node, journal, Send, print);
+        _serverPort = new ServerPort(peers, _loop, stop);
+        _leaderPort = new LeaderPort(peers, _loop, stop);
+        _clientPort = new ClientPort(_loop, print, stop);
+    }
+
+    /// <summary>Runs one server until it is stopped.</summary>
+    /// <exception cref="CommandException">A port or the data directory cannot be used.</exception>
+    public static async Task RunAsync(
+        FilesServer self,
+        IReadOnlyList<FilesServer> servers,
+        string directory,
+        IReadOnlyList<Transaction>? importedHistory,
+        Action<string> print,
+        CancellationToken stop
+    )
+    {
+        var numbers = servers.Select(server => server.Number).Order().ToList();
+        var firstId = Random.Shared.NextInt64(1, long.MaxValue / 2);
+        var options = new FilesNodeOptions(self.Number, numbers, firstId) { ImportedHistory = importedHistory };
+        using var journal = OpenJournal(directory, options, out var node);
+        using var historyFile = new HistoryFile($"server_{self.Number}.history", print);
+        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var peers = servers.Where(server => server != self).ToList();
+        var host = new FilesHost(node, peers, journal, historyFile, print, stopping.Token);
+
+        // Each port has a listener of its own, so a flood on one cannot use up the connections of another.
+        await using var serverListener = new ServerPorts(MaxPeerConnections);
+        await using var leaderListener = new ServerPorts(MaxPeerConnections);
+        await using var clientListener = new ServerPorts(MaxClientConnections);
+        try
+        {
+            await ListenAsync(clientListener, self.ClientPort, host._clientPort.ServeAsync);
+            await ListenAsync(leaderListener, self.LeaderPort, host._leaderPort.ServeAsync);
+            await ListenAsync(serverListener, self.ServerPort, host._serverPort.ServeAsync);
+            print($"CLIENT_LISTENER: LISTENING ON host={self.Host} port={self.ClientPort}");
+            host._serverPort.StartSending();
+            await host._loop.RunAsync(stopping.Token);
+        }
+        finally
+        {
+            await stopping.CancelAsync();
+        }
+
+        Task ListenAsync(ServerPorts listener, int port, ConnectionDelegate serve)
+        {
+            listener.Listen(ServerPorts.Resolve(new HostAndPort(self.Host, port)), serve);
+            return listener.StartAsync(stop);
+        }
+    }
+
+    /// <summary>
+    /// Opens the journal and recovers the node. The first record names the server and its cluster, because quorums are
+    /// only certain to overlap while the set of servers stays the same.
+    /// </summary>
+    private static Journal OpenJournal(string directory, FilesNodeOptions options, out FilesNode node)
+    {
+        if (File.Exists(Path.Combine(directory, "member")))
+        {
+            throw new CommandException(
+                $"The data directory {directory} belongs to an Ordo member or to the earlier, "
+                    + "topic-based version of this server. "
+                    + $"Move it away, and pass server_{options.Self}.history as the history file to keep the files."
+            );
+        }
+
+        var identity = $"files server {options.Self} of the servers {string.Join(", ", options.Servers)}";
+        var journal = Journal.Open(directory, out var records);
+        try
+        {
+            if (records.Count == 0)
+            {
+                journal.Write([Encoding.UTF8.GetBytes(identity)], replacesRecords: false);
+            }
+            else if (Encoding.UTF8.GetString(records[0]) is var owner && owner != identity)
+            {
+                throw new CommandException(
+                    owner.StartsWith("files server ", StringComparison.Ordinal)
+                        ? $"The data directory {directory} belongs to {owner}, but this is {identity}. "
+                            + "Restore the configuration, or start a new cluster from a history file."
+                        : $"The data directory {directory} belongs to another system. Choose another one with --data."
+                );
+            }
+
+            node = new FilesNode(options, [.. records.Skip(1)]);
+            return journal;
+        }
+        catch
+        {
+            journal.Dispose();
+            throw;
+        }
+    }
+
+    private void Send(Address to, Message message)
+    {
+        switch (message)
+        {
+            case Applied applied:
+                _historyFile.Write(applied);
+                break;
+            case ClientResponse response:
+                _clientPort.Respond(to, response);
+                break;
+            case ElectionMessage election:
+                _serverPort.Send((int)to.Number, election);
+                break;
+            default:
+                _leaderPort.Send((int)to.Number, message);
+                break;
+        }
+    }
+}

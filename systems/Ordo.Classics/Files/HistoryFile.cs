@@ -1,0 +1,123 @@
+using System.Globalization;
+using Ordo.Classics.Machine.Files;
+using Ordo.CommandLine;
+
+namespace Ordo.Classics.Files;
+
+/// <summary>The text file with one line per committed transaction: the command, the epoch and the counter.</summary>
+/// <remarks>
+/// The journal is the durable copy. This file is not flushed to disk, and it is rewritten from the journal at every
+/// start.
+/// </remarks>
+internal sealed class HistoryFile(string path, Action<string> print) : IDisposable
+{
+    private const int MaxQuotedLength = 100;
+
+    /// <summary>This leaves plenty of epochs that <see cref="PeerProtocol"/> accepts.</summary>
+    private const long MaxNumber = long.MaxValue / 4;
+
+    private StreamWriter? _writer;
+
+    /// <summary>Reads a history file to start from.</summary>
+    /// <exception cref="CommandException">A line is invalid or out of order.</exception>
+    public static List<Transaction> Read(string path)
+    {
+        List<Transaction> transactions = [];
+        foreach (var (index, line) in File.ReadLines(path).Index())
+        {
+            if (string.IsNullOrWhiteSpace(line))
+            {
+                continue;
+            }
+
+            if (Parse(line) is not { } transaction)
+            {
+                var quoted = line.Length > MaxQuotedLength ? $"{line[..MaxQuotedLength]}..." : line;
+                throw new CommandException(
+                    $"{path}, line {index + 1} is '{quoted}'; expected: <command> <epoch> <counter>."
+                );
+            }
+
+            if (transactions is [.., var previous] && !(transaction.Zxid > previous.Zxid))
+            {
+                throw new CommandException(
+                    $"{path}, line {index + 1}: {transaction.Zxid} follows {previous.Zxid}. Sort the lines by epoch and counter, and remove duplicates."
+                );
+            }
+
+            transactions.Add(transaction);
+        }
+
+        return transactions;
+    }
+
+    /// <exception cref="CommandException">The file cannot be written.</exception>
+    public void Write(Applied applied)
+    {
+        try
+        {
+            if (applied.IsWholeHistory)
+            {
+                Replace(applied.Transactions);
+            }
+            else
+            {
+                Append(applied.Transactions);
+            }
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException($"The server stops, because it cannot write {path}: {error.Message}");
+        }
+    }
+
+    public void Dispose() => _writer?.Dispose();
+
+    private static Transaction? Parse(string line) =>
+        line.TrimEnd().Split(' ') is [.. var words, var epochText, var counterText]
+        && FileCommand.TryParse(string.Join(' ', words), out var command)
+        && command.IsChange
+        && long.TryParse(epochText, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)
+        && long.TryParse(counterText, NumberStyles.None, CultureInfo.InvariantCulture, out var counter)
+        && Math.Max(epoch, counter) <= MaxNumber
+            ? new Transaction(new Zxid(epoch, counter), command, Transaction.Replayed, RequestId: 0)
+            : null;
+
+    private void Append(IReadOnlyList<Transaction> transactions)
+    {
+        _writer ??= new StreamWriter(path, append: true);
+        foreach (var transaction in transactions)
+        {
+            _writer.WriteLine(transaction.ToString());
+        }
+
+        _writer.Flush();
+    }
+
+    /// <summary>
+    /// Replaces the file atomically. An old file with other contents is kept, as it may be the only copy.
+    /// </summary>
+    private void Replace(IReadOnlyList<Transaction> transactions)
+    {
+        _writer?.Dispose();
+        _writer = null;
+        var lines = transactions.Select(transaction => transaction.ToString());
+        var newPath = $"{path}.new";
+        File.WriteAllLines(newPath, lines);
+        if (File.Exists(path) && !IsPrefixOf(lines))
+        {
+            var candidates = Enumerable.Range(1, int.MaxValue).Select(number => $"{path}.old{number}");
+            var oldPath = candidates.First(candidate => !File.Exists(candidate));
+            File.Move(path, oldPath);
+            print($"SERVER: {path} differs from this server's history, and was renamed to {oldPath}.");
+        }
+
+        File.Move(newPath, path, overwrite: true);
+    }
+
+    private bool IsPrefixOf(IEnumerable<string> lines)
+    {
+        var lineCount = File.ReadLines(path).Count();
+        return File.ReadLines(path).SequenceEqual(lines.Take(lineCount));
+    }
+}

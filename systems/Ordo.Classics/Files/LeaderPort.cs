@@ -1,0 +1,170 @@
+using System.IO.Pipelines;
+using System.Threading.Channels;
+using Microsoft.AspNetCore.Connections;
+using Ordo.Classics.Hosting;
+using Ordo.Classics.Machine;
+using Ordo.Classics.Machine.Files;
+
+namespace Ordo.Classics.Files;
+
+/// <summary>The leader-to-follower port, which carries Zab. A follower opens a connection for each session.</summary>
+/// <remarks>
+/// Zab needs the messages of a session in order and without gaps. Two servers therefore share at most one connection.
+/// It is closed as soon as a message cannot be queued, and a new one is read only after the previous one has ended.
+/// </remarks>
+internal sealed class LeaderPort(IReadOnlyList<FilesServer> peers, NodeLoop<Message> loop, CancellationToken stop)
+{
+    /// <summary>A peer that falls this far behind is disconnected. It catches up in its next session.</summary>
+    private const int MaxQueuedMessages = 64 * 1024;
+
+    private readonly Dictionary<int, FilesServer> _peers = peers.ToDictionary(peer => peer.Number);
+    private readonly Dictionary<int, Connection> _connections = [];
+    private readonly Lock _lock = new();
+
+    public void Send(int peer, Message message)
+    {
+        if (message is FollowerInfo)
+        {
+            var (connection, previous) = Replace(peer, isIncoming: false);
+            _ = Task.Run(() => ConnectAsync(_peers[peer], connection, previous), CancellationToken.None);
+        }
+
+        lock (_lock)
+        {
+            if (_connections.TryGetValue(peer, out var connection) && !connection.Queue.Writer.TryWrite(message))
+            {
+                connection.Close();
+            }
+        }
+    }
+
+    /// <summary>Serves an incoming connection, which must start with <c>follower_info</c> from a peer.</summary>
+    public async Task ServeAsync(ConnectionContext incoming)
+    {
+        var (input, output) = (incoming.Transport.Input, incoming.Transport.Output);
+        try
+        {
+            if (await PeerStream.ReadAsync(input, stop) is FollowerInfo info && _peers.ContainsKey(info.Sender.Server))
+            {
+                var (connection, previous) = Replace(info.Sender.Server, isIncoming: true);
+                await RunAsync(connection, previous, async cancellation =>
+                {
+                    await loop.ReceiveAsync(connection.Peer, info, cancellation);
+                    await ExchangeAsync<FollowerMessage>(connection, input, output, cancellation);
+                });
+            }
+        }
+        catch (Exception error) when (PeerStream.IsConnectionError(error))
+        {
+            // The connection never belonged to a session.
+        }
+
+        incoming.Abort(); // A graceful close would wait for a peer that may never read.
+    }
+
+    private Task ConnectAsync(FilesServer leader, Connection connection, Task previous) =>
+        RunAsync(connection, previous, async cancellation =>
+        {
+            await using var stream = await PeerStream.ConnectAsync(leader.Host, leader.LeaderPort, cancellation);
+            var (input, output) = (PipeReader.Create(stream), PipeWriter.Create(stream));
+            await ExchangeAsync<LeaderMessage>(connection, input, output, cancellation);
+        });
+
+    /// <summary>Registers a new connection to a peer. Returns it with a task that ends when the old one has.</summary>
+    private (Connection Connection, Task Previous) Replace(int peer, bool isIncoming)
+    {
+        lock (_lock)
+        {
+            if (_connections.Remove(peer, out var previous))
+            {
+                // If this server has started a new session, it must not mistake the end of the old one for its failure.
+                previous.IsEndReported = isIncoming;
+                previous.Close();
+            }
+
+            var connection = new Connection(Address.Node(peer));
+            _connections[peer] = connection;
+            return (connection, previous?.Ended.Task ?? Task.CompletedTask);
+        }
+    }
+
+    private async Task RunAsync(Connection connection, Task previous, Func<CancellationToken, Task> exchange)
+    {
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        await previous;
+        var exchanging = exchange(cancellation.Token);
+        await Task.WhenAny(exchanging, connection.Closed.Task);
+        connection.Close();
+        await cancellation.CancelAsync();
+        try
+        {
+            await exchanging;
+        }
+        catch (Exception error) when (PeerStream.IsConnectionError(error))
+        {
+            // The node treats every end of a connection alike.
+        }
+        finally
+        {
+            if (connection.IsEndReported)
+            {
+                var reporting = loop.OnDisconnectedAsync(connection.Peer, stop).AsTask();
+                await reporting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The server may be stopping.
+            }
+
+            connection.Ended.SetResult();
+        }
+    }
+
+    /// <summary>Reads and writes until the connection fails or a message of the wrong kind arrives.</summary>
+    private async Task ExchangeAsync<TIncoming>(
+        Connection connection,
+        PipeReader input,
+        PipeWriter output,
+        CancellationToken cancellation
+    )
+        where TIncoming : Message
+    {
+        Task[] directions = [ReceiveAllAsync(), SendAllAsync()];
+        await Task.WhenAny(directions);
+        connection.Close();
+        await Task.WhenAll(directions);
+
+        async Task ReceiveAllAsync()
+        {
+            while (await PeerStream.ReadAsync(input, cancellation) is TIncoming message and not FollowerInfo)
+            {
+                await loop.ReceiveAsync(connection.Peer, message, cancellation);
+            }
+        }
+
+        async Task SendAllAsync()
+        {
+            while (await connection.Queue.Reader.WaitToReadAsync(cancellation))
+            {
+                await PeerStream.WriteQueuedAsync(connection.Queue.Reader, output, cancellation);
+            }
+        }
+    }
+
+    private sealed class Connection(Address peer)
+    {
+        public Address Peer => peer;
+        public Channel<Message> Queue { get; } = Channel.CreateBounded<Message>(MaxQueuedMessages);
+
+        /// <summary>Completes when the connection is to be closed.</summary>
+        public TaskCompletionSource Closed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>Completes when the connection has posted its last input to the node.</summary>
+        public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public bool IsEndReported { get; set; } = true;
+
+        /// <summary>The queue accepts nothing afterward, so no message can follow one that was dropped.</summary>
+        public void Close()
+        {
+            Queue.Writer.TryComplete();
+            Closed.TrySetResult();
+        }
+    }
+}

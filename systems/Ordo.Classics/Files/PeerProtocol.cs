@@ -1,0 +1,135 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Numerics;
+using Ordo.Classics.Machine.Files;
+
+namespace Ordo.Classics.Files;
+
+/// <summary>Translates the messages between servers to and from lines of <see cref="Base64Message"/>.</summary>
+internal static class PeerProtocol
+{
+    /// <summary>This fits the longest command in base64, even if every character takes three bytes.</summary>
+    public const int MaxLineBytes = 256 * 1024;
+
+    /// <summary>Epochs and counters stay far enough below the limit of their type that they cannot overflow.</summary>
+    private const long MaxNumber = long.MaxValue / 2;
+
+    /// <summary>Returns the line for a message, including its line feed.</summary>
+    public static string Format(Message message)
+    {
+        object[] elements = message switch
+        {
+            Election election => ["election", .. Elements(election.Sender)],
+            HigherId answer => ["higher_id", .. Elements(answer.Sender)],
+            LowerId answer => ["lower_id", .. Elements(answer.Sender)],
+            Coordinator winner => ["coordinator", .. Elements(winner.Sender), winner.IsEstablished ? 1 : 0],
+            FollowerInfo info =>
+            [
+                "follower_info",
+                .. Elements(info.Sender),
+                info.SessionId,
+                info.AcceptedEpoch,
+                info.CommittedCount,
+                info.Checksum,
+            ],
+            LeaderInfo info => ["leader_info", info.SessionId],
+            NewEpoch proposal => ["new_epoch", proposal.Epoch],
+            EpochAcknowledge => ["epoch_acknowledge"],
+            HistoryReplay replay => ["history_replay", replay.KeptCount],
+            NewLeader proposal => ["new_leader", proposal.Epoch, proposal.CommittedCount],
+            NewLeaderAcknowledge => ["new_leader_acknowledge"],
+            NewLeaderCommit commit => ["new_leader_commit", commit.Epoch],
+            TransactionRequest request =>
+            [
+                "transaction_request",
+                request.Command,
+                "",
+                "",
+                request.Origin,
+                request.RequestId,
+            ],
+            TransactionProposal proposal => ["transaction_proposal", .. Elements(proposal.Transaction)],
+            TransactionAcknowledge acknowledge => ["transaction_acknowledge", .. Elements(acknowledge.Transaction)],
+            TransactionCommit commit => ["transaction_commit", .. Elements(commit.Transaction)],
+            Heartbeat heartbeat => ["heartbeat", heartbeat.Number],
+            HeartbeatAcknowledge acknowledge => ["heartbeat_acknowledge", acknowledge.Number],
+            _ => throw new UnreachableException($"{message.GetType().Name} is not sent between servers."),
+        };
+        return Base64Message.Encode(elements.Select(element => $"{element}")) + '\n';
+    }
+
+    /// <exception cref="FormatException">The line is not a valid message.</exception>
+    public static Message Parse(string line) =>
+        Base64Message.Decode(line) switch
+        {
+            ["election", .. var rank] => new Election(ParseRank(rank)),
+            ["higher_id", .. var rank] => new HigherId(ParseRank(rank)),
+            ["lower_id", .. var rank] => new LowerId(ParseRank(rank)),
+            ["coordinator", .. var rank, var established] => new Coordinator(ParseRank(rank), established == "1"),
+            ["follower_info", .. var rank, var session, var accepted, var committed, var checksum] => new FollowerInfo(
+                ParseRank(rank),
+                Parse<long>(session),
+                ParseNumber(accepted),
+                Parse<int>(committed),
+                Parse<ulong>(checksum)
+            ),
+            ["leader_info", var session] => new LeaderInfo(Parse<long>(session)),
+            ["new_epoch", var epoch] => new NewEpoch(ParseNumber(epoch)),
+            ["epoch_acknowledge"] => new EpochAcknowledge(),
+            ["history_replay", var kept] => new HistoryReplay(Parse<int>(kept)),
+            ["new_leader", var epoch, var committed] => new NewLeader(ParseNumber(epoch), Parse<int>(committed)),
+            ["new_leader_acknowledge"] => new NewLeaderAcknowledge(),
+            ["new_leader_commit", var epoch] => new NewLeaderCommit(ParseNumber(epoch)),
+            ["transaction_request", var command, "", "", var origin, var request] => new TransactionRequest(
+                ParseChange(command),
+                Parse<int>(origin),
+                Parse<long>(request)
+            ),
+            ["transaction_proposal", .. var fields] => new TransactionProposal(ParseTransaction(fields)),
+            ["transaction_acknowledge", .. var fields] => new TransactionAcknowledge(ParseTransaction(fields)),
+            ["transaction_commit", .. var fields] => new TransactionCommit(ParseTransaction(fields)),
+            ["heartbeat", var number] => new Heartbeat(Parse<long>(number)),
+            ["heartbeat_acknowledge", var number] => new HeartbeatAcknowledge(Parse<long>(number)),
+            _ => throw new FormatException("The line is not a known message."),
+        };
+
+    private static object[] Elements(Rank rank) => [rank.Server, rank.Position.Epoch, rank.Position.Counter];
+
+    private static object[] Elements(Transaction transaction) =>
+        [
+            transaction.Command,
+            transaction.Zxid.Epoch,
+            transaction.Zxid.Counter,
+            transaction.Origin,
+            transaction.RequestId,
+        ];
+
+    private static Rank ParseRank(string[] fields) =>
+        fields is [var server, var epoch, var counter]
+            ? new Rank(Parse<int>(server), new Zxid(ParseNumber(epoch), ParseNumber(counter)))
+            : throw new FormatException("A rank has three elements.");
+
+    private static Transaction ParseTransaction(string[] fields) =>
+        fields is [var command, var epoch, var counter, var origin, var request]
+            ? new Transaction(
+                new Zxid(ParseNumber(epoch), ParseNumber(counter)),
+                ParseChange(command),
+                origin == "-1" ? Transaction.Replayed : Parse<int>(origin),
+                Parse<long>(request)
+            )
+            : throw new FormatException("A transaction has five elements.");
+
+    private static FileCommand ParseChange(string text) =>
+        FileCommand.TryParse(text, out var command) && command.IsChange
+            ? command
+            : throw new FormatException("The command is not a change.");
+
+    private static long ParseNumber(string text) =>
+        Parse<long>(text) is <= MaxNumber and var number ? number : throw new FormatException("A number is too large.");
+
+    private static T Parse<T>(string text)
+        where T : struct, IBinaryInteger<T> =>
+        T.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : throw new FormatException("An element is not a valid number.");
+}

@@ -1,0 +1,90 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Net.Sockets;
+using System.Text;
+using System.Threading.Channels;
+using Ordo.Classics.Machine.Files;
+
+namespace Ordo.Classics.Files;
+
+/// <summary>Reads and writes the messages of one TCP connection between two servers.</summary>
+internal static class PeerStream
+{
+    private const int MaxUnflushedBytes = 64 * 1024;
+
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>A connection is closed if no complete message arrives for this long.</summary>
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Returns whether an exception ends only the connection on which it occurred.</summary>
+    public static bool IsConnectionError(Exception error) =>
+        error is IOException or SocketException or OperationCanceledException or FormatException;
+
+    public static async Task<NetworkStream> ConnectAsync(string host, int port, CancellationToken cancellation)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(ConnectTimeout);
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            await socket.ConnectAsync(host, port, timeout.Token);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Returns the next message, or null if the other side has closed the connection.</summary>
+    /// <exception cref="FormatException">The line is too long or is not a message.</exception>
+    public static async ValueTask<Message?> ReadAsync(PipeReader input, CancellationToken cancellation)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(ReadTimeout);
+        while (true)
+        {
+            var read = await input.ReadAsync(timeout.Token);
+            var buffer = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, PeerProtocol.MaxLineBytes));
+            if (buffer.PositionOf((byte)'\n') is { } end)
+            {
+                var line = Encoding.ASCII.GetString(buffer.Slice(0, end));
+                input.AdvanceTo(buffer.GetPosition(1, end));
+                return PeerProtocol.Parse(line);
+            }
+
+            var isTooLong = buffer.Length == PeerProtocol.MaxLineBytes;
+            input.AdvanceTo(buffer.Start, buffer.End);
+            if (isTooLong)
+            {
+                throw new FormatException($"A line exceeds {PeerProtocol.MaxLineBytes} bytes.");
+            }
+
+            if (read.IsCompleted)
+            {
+                return null;
+            }
+        }
+    }
+
+    /// <summary>Writes the messages that are in a queue now.</summary>
+    public static async Task WriteQueuedAsync(
+        ChannelReader<Message> queue,
+        PipeWriter output,
+        CancellationToken cancellation
+    )
+    {
+        while (queue.TryRead(out var message))
+        {
+            Encoding.ASCII.GetBytes(PeerProtocol.Format(message), output);
+            if (output.UnflushedBytes >= MaxUnflushedBytes)
+            {
+                await output.FlushAsync(cancellation);
+            }
+        }
+
+        await output.FlushAsync(cancellation);
+    }
+}
