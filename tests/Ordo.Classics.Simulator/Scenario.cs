@@ -8,7 +8,7 @@ namespace Ordo.Classics.Simulator;
 /// </param>
 internal sealed record Scenario(string Name, Action<ulong, TextWriter?> Run)
 {
-    public static IReadOnlyList<Scenario> All { get; } = [];
+    public static IReadOnlyList<Scenario> All { get; } = [new("files", FilesScenario.Run)];
 }
 
 /// <summary>A checker has found a violation.</summary>
