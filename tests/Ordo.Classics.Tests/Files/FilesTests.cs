@@ -1,23 +1,27 @@
 using System.Net.Sockets;
+using System.Text;
+using System.Text.RegularExpressions;
+using Ordo.Classics.Files;
 
 namespace Ordo.Classics.Tests.Files;
 
-/// <summary>The checks of specs/s03 §10, by clients that share nothing with Ordo.</summary>
+/// <summary>Real server processes, with a client and a peer that share no code with them.</summary>
 [Tier(TestTier.Integration)]
 public sealed class FilesTests : IAsyncDisposable
 {
+    private const string LeaderLine = "FOLLOWER: New leader is ";
+
     private readonly TemporaryFolder _folder = new();
     private readonly int _port = FreePorts.Range(9);
     private readonly RunningProgram?[] _servers = new RunningProgram?[3];
+    private readonly List<RunningProgram> _launched = [];
 
     public FilesTests() =>
         File.WriteAllLines(
             _folder["servers.config"],
             Enumerable
                 .Range(0, 3)
-                .Select(server =>
-                    $"{server} 127.0.0.1 {_port + (3 * server)} {_port + (3 * server) + 1} {ClientPort(server)}"
-                )
+                .Select(server => $"{server} 127.0.0.1 {ServerPort(server)} {LeaderPort(server)} {ClientPort(server)}")
         );
 
     [Fact]
@@ -38,7 +42,7 @@ public sealed class FilesTests : IAsyncDisposable
                     @"""    SERVER: ERROR: FILE 'file.txt' DOESN'T EXIST\n""",
                     @"""SERVER: ERROR: FILE 'file.txt' NOT IN FILESYSTEM AT THIS TIME""",
                 ],
-                await AskAsync(
+                await SendAsync(
                     server,
                     "create file.txt",
                     "append file.txt Lorem ipsum  dolor sit amet",
@@ -55,75 +59,228 @@ public sealed class FilesTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_majority_begins_and_goes_on_without_its_leader_and_who_comes_late_has_everything()
+    public async Task The_survivors_continue_after_the_leader_is_killed_and_it_catches_up_when_it_returns()
+    {
+        await StartAsync(0, 1, 2);
+        await SendAsync(0, "create a", "append a one");
+        var leader = _servers[0]!.Output.Last(IsLeaderLine)[^1] - '0';
+        int[] survivors = [(leader + 1) % 3, (leader + 2) % 3];
+
+        await _servers[leader]!.KillAsync();
+        await CreateAsync(survivors[0], "b");
+        await HistoriesAreEqualAsync(survivors);
+
+        // The server is given its own history file, which is out of date.
+        Launch(leader, $"server_{leader}.history");
+        await _servers[leader]!.LineAsync(IsLeaderLine);
+        await HistoriesAreEqualAsync(0, 1, 2);
+        Assert.Equal(
+            [@"""SERVER: READING FILE 'a':\none\n""", @"""SERVER: READING FILE 'b':\n"""],
+            await SendAsync(leader, "read a", "read b")
+        );
+        Assert.Matches(@"^create a \d+ \d+\nappend a one \d+ \d+\ncreate b \d+ \d+\n", HistoryOf(leader));
+    }
+
+    [Fact]
+    public async Task A_frozen_leader_is_replaced_and_follows_when_it_resumes()
+    {
+        await StartAsync(0, 1, 2);
+        var leader = _servers[0]!.Output.Last(IsLeaderLine)[^1] - '0';
+
+        Signals.StopProcess(_servers[leader]!.Id);
+        try
+        {
+            await CreateAsync((leader + 1) % 3, "a");
+        }
+        finally
+        {
+            Signals.ContinueProcess(_servers[leader]!.Id);
+        }
+
+        await CreateAsync(leader, "b");
+        await HistoriesAreEqualAsync(0, 1, 2);
+    }
+
+    [Fact]
+    public async Task All_servers_can_be_killed_and_one_can_return_empty()
+    {
+        await StartAsync(0, 1, 2);
+        await SendAsync(0, "create a", "append a one");
+        await HistoriesAreEqualAsync(0, 1, 2);
+        await Task.WhenAll(_servers.Select(server => server!.KillAsync()));
+        Directory.Delete(_folder["ordo-data/files/server-2"], recursive: true);
+
+        await StartAsync(0);
+        Assert.Equal(
+            [@"""SERVER: READING FILE 'a':\none\n""", @"""    SERVER: ERROR: NO QUORUM, 'create b' NOT COMMITTED\n"""],
+            await SendAsync(0, "read a", "create b")
+        );
+
+        await StartAsync(1, 2);
+        Assert.Equal([@"""SERVER: READING FILE 'a':\none\n"""], await SendAsync(2, "read a"));
+        Assert.Equal(HistoryOf(0), File.ReadAllText(_folder["server_2.history.old1"]));
+    }
+
+    [Fact]
+    public async Task A_history_of_30_megabytes_is_imported_and_replayed_atomically()
+    {
+        var text = new string('€', 500);
+        List<string> commands = ["create marker", "create large"];
+        commands.AddRange(Enumerable.Repeat($"append large {text}", 20_000));
+        commands.Add("append marker complete");
+        File.WriteAllLines(_folder["old.history"], commands.Select((command, counter) => $"{command} 0 {counter}"));
+        Launch(0, "old.history");
+        await _servers[0]!.LineAsync(line => line.StartsWith("SERVER: Loaded 20003", StringComparison.Ordinal));
+        await StartAsync(1);
+
+        Launch(2);
+        await _servers[2]!.LineAsync(IsListeningLine);
+        var response = "";
+        await Until.TrueAsync("server 2 has the marker", async () =>
+        {
+            response = await SendDirectlyAsync(2, "read marker");
+            return !response.Contains("NOT IN FILESYSTEM", StringComparison.Ordinal);
+        });
+
+        Assert.Equal("SERVER: READING FILE 'marker':\ncomplete\n", response);
+        var contents = string.Concat(Enumerable.Repeat($"{text}\n", 20_000));
+        Assert.Equal($"SERVER: READING FILE 'large':\n{contents}", await SendDirectlyAsync(2, "read large"));
+        await CreateAsync(2, "new");
+        Assert.StartsWith(File.ReadAllText(_folder["old.history"]) + "create new ", HistoryOf(2));
+    }
+
+    [Fact]
+    public async Task A_foreign_follower_receives_the_election_and_the_broadcast_on_their_ports()
+    {
+        await using var peer = await StartPeerAsync("follower", number: 0, other: 2);
+        await StartAsync(2);
+        await _servers[2]!.LineAsync(line => line == "I AM THE LEADER");
+
+        // The third server is down, so the change needs the acknowledgment of the peer.
+        await CreateAsync(2, "a");
+
+        await ReceivedAsync(
+            peer,
+            @"own server port: election\|2\|0\|0",
+            @"own server port: higher_id\|2\|\d+\|\d+",
+            @"own server port: coordinator\|2\|0\|0\|0",
+            @"other leader port: leader_info\|77",
+            @"other leader port: new_epoch\|1",
+            @"other leader port: new_leader\|\d+\|0",
+            @"other leader port: transaction_proposal\|create a\|\d+\|0\|2\|\d+",
+            @"other leader port: transaction_commit\|create a\|\d+\|0\|(2|-1)\|\d+"
+        );
+    }
+
+    [Fact]
+    public async Task A_foreign_leader_receives_the_request_and_its_silence_makes_the_outcome_unknown()
+    {
+        await using var peer = await StartPeerAsync("leader", number: 2, other: 0);
+        await StartAsync(0);
+        await _servers[0]!.LineAsync(line => line == $"{LeaderLine}2");
+
+        Assert.Equal(
+            [@"""SERVER: READING FILE 'replayed':\n""", @"""    SERVER: ERROR: OUTCOME UNKNOWN, 'create a'\n"""],
+            await SendAsync(0, "read replayed", "create a")
+        );
+        await ReceivedAsync(
+            peer,
+            @"own leader port: follower_info\|0\|0\|0\|\d+\|0\|0\|0",
+            @"own leader port: new_leader_acknowledge",
+            @"own leader port: transaction_request\|create a\|\|\|0\|\d+"
+        );
+    }
+
+    [Fact]
+    public async Task Garbage_silence_and_absurd_values_on_any_port_do_not_stop_the_service()
     {
         await StartAsync(0, 1);
-        await AskAsync(0, "create a", "append a one");
-        await StartAsync(2);
-        await HasAsync(2, "read a", @"""SERVER: READING FILE 'a':\none\n""");
+        const string huge = "4611686018427387903";
+        string[] payloads =
+        [
+            "",
+            new string('\0', 300_000),
+            "POST / HTTP/1.1\r\nHost: localhost\r\n\r\n",
+            Lines("election|99|0|0"),
+            Lines($"election|2|{huge}|{huge}", $"higher_id|2|{huge}|0", $"coordinator|2|{huge}|{huge}|1"),
+            Lines($"follower_info|2|{huge}|{huge}|1|{huge}|2147483647|0"),
+            Lines("follower_info|2|0|0|1|1|2147483647|0", "new_leader_acknowledge", $"heartbeat_acknowledge|{huge}"),
+            Lines("follower_info|2|0|0|1|1|0|0", $"transaction_acknowledge|create x|1|{huge}|0|0", $"new_epoch|{huge}"),
+            Lines([.. Enumerable.Repeat("election|2|0|0", 5000)]),
+        ];
+        List<TcpClient> connections = [];
+        try
+        {
+            for (var port = ServerPort(0); port <= ClientPort(1); port++)
+            {
+                foreach (var payload in payloads)
+                {
+                    var connection = new TcpClient("127.0.0.1", port);
+                    connections.Add(connection);
 
-        var leader =
-            _servers[0]!.Output.Last(line => line.StartsWith("FOLLOWER: New leader is ", StringComparison.Ordinal))[^1]
-            - '0';
-        await _servers[leader]!.KillAsync();
-        await HasAsync(
-            (leader + 1) % 3,
-            "create b",
-            @"""    SERVER: CREATED FILE 'b'\n""",
-            @"""    SERVER: ERROR: FILE 'b' ALREADY EXISTS\n"""
-        ); // The latter after an outcome that was unknown.
+                    // The send fails if the server has already closed the connection.
+                    connection.Client.Send(Encoding.ASCII.GetBytes(payload), SocketFlags.None, out _);
+                }
+            }
 
-        await StartAsync(leader);
-        await HasAsync(leader, "read b", @"""SERVER: READING FILE 'b':\n""");
-        await HasAsync((leader + 2) % 3, "read b", @"""SERVER: READING FILE 'b':\n""");
-        Assert.Single(
-            Enumerable.Range(0, 3).Select(server => File.ReadAllText(_folder[$"server_{server}.history"])).Distinct()
-        );
+            await CreateAsync(0, "a");
+            Assert.Equal(
+                [
+                    @"""    SERVER: ERROR: INVALID COMMAND 'format c:'\n""",
+                    @"""    SERVER: ERROR: INVALID COMMAND ''\n""",
+                ],
+                await SendAsync(0, "format c:", $"append a {new string('x', 100_000)}")
+            );
+            await StartAsync(2);
+            await CreateAsync(2, "b");
+            Assert.All(_servers, server => Assert.Empty(server!.Errors));
+        }
+        finally
+        {
+            connections.ForEach(connection => connection.Dispose());
+        }
+
+        static string Lines(params string[] messages) =>
+            string.Concat(messages.Select(message => Base64Message.Encode(message.Split('|')) + '\n'));
     }
 
     [Fact]
-    public async Task A_history_file_is_where_new_servers_begin()
-    {
-        File.WriteAllText(_folder["old.history"], "create a 0 0\nappend a one two 0 1\ncreate b 1 0\ndelete b 1 1\n");
-        await StartAsync(history: ["old.history"], 1, 2);
-        await HasAsync(1, "read a", @"""SERVER: READING FILE 'a':\none two\n""");
-        await HasAsync(2, "create a", @"""    SERVER: ERROR: FILE 'a' ALREADY EXISTS\n""");
-        await Until.TrueAsync("both have written it", () =>
-            Enumerable
-                .Range(1, 2)
-                .All(server =>
-                    File.ReadAllText(_folder[$"server_{server}.history"])
-                        .StartsWith(
-                            "create a 0 0\nappend a one two 0 1\ncreate b 1 0\ndelete b 1 1\ncreate a ",
-                            StringComparison.Ordinal
-                        )
-                )
-        );
-    }
-
-    [Fact]
-    public async Task Without_a_majority_a_change_is_refused_and_nobody_waits_for_ever()
+    public async Task A_data_directory_of_another_version_or_configuration_is_rejected()
     {
         await StartAsync(0);
-        Assert.Equal([@"""    SERVER: ERROR: NO QUORUM, 'create a' NOT COMMITTED\n"""], await AskAsync(0, "create a"));
+        Assert.Contains("is in use by another process", await FailToStartAsync(0));
+        Assert.Equal(0, await _servers[0]!.StopAsync());
+
+        File.AppendAllLines(_folder["servers.config"], ["3 127.0.0.1 1 2 3"]);
+        Assert.Contains("belongs to files server 0 of the servers 0, 1, 2, but", await FailToStartAsync(0));
+
+        Directory.CreateDirectory(_folder["ordo-data/files/server-1"]);
+        File.WriteAllText(_folder["ordo-data/files/server-1/member"], "");
+        Assert.Contains("topic-based version", await FailToStartAsync(1));
     }
 
     [Fact]
-    public async Task Garbage_and_silence_hold_nobody_up()
+    public async Task The_sample_session_of_the_documentation_prints_what_it_shows()
     {
-        await StartAsync(0, 1);
-        using var silent = new TcpClient("127.0.0.1", ClientPort(0));
-        using var loud = new TcpClient("127.0.0.1", ClientPort(0));
-        await loud.GetStream().WriteAsync(new byte[100_000], TestContext.Current.CancellationToken);
-        Assert.Equal(
-            [@"""    SERVER: ERROR: INVALID COMMAND 'format c:'\n""", @"""    SERVER: CREATED FILE 'a'\n"""],
-            await AskAsync(0, "format c:", "create a")
+        const string page = "systems/Ordo.Classics/docs/FILES.md";
+        Directory.CreateDirectory(_folder["ordo-data/files"]);
+        File.Copy(_folder["servers.config"], _folder["ordo-data/files/servers.config"]);
+        var commands = Guide.Commands(page);
+        await using var servers = RunningProgram.Shell(_folder.Path, $"exec {commands.Single(c => c.IsServer).Line}");
+        await servers.LineAsync(line => line.StartsWith($"0 | {LeaderLine}", StringComparison.Ordinal));
+
+        var script = string.Join('\n', commands.Where(command => !command.IsServer).Select(command => command.Line));
+        await using var client = RunningProgram.Shell(
+            _folder.Path,
+            script.Replace("localhost 2002", $"localhost {ClientPort(0)}", StringComparison.Ordinal)
         );
-        Assert.Equal(
-            [@"""    SERVER: ERROR: INVALID COMMAND ''\n"""],
-            await AskAsync(0, $"append a {new string('x', 100_000)}")
+        var output = string.Join('\n', (await client.FinishedAsync()).Succeeded());
+
+        Assert.Contains(
+            $"```text\n{output.Replace($"port={ClientPort(0)}", "port=2002", StringComparison.Ordinal)}\n```",
+            File.ReadAllText(Repository.PathOf(page))
         );
-        Assert.Equal([@"""SERVER: READING FILE 'a':\n"""], await AskAsync(0, "read a"));
+        Assert.Equal(0, await servers.StopAsync());
     }
 
     [Fact]
@@ -160,10 +317,12 @@ public sealed class FilesTests : IAsyncDisposable
     [InlineData("has no server '7', only 0, 1, 2", "7", "servers.config")]
     [InlineData("missing.config", "0", "missing.config")]
     [InlineData("line 1 is 'rubbish'; expected: <command> <epoch> <counter>", "0", "servers.config", "wrong.history")]
+    [InlineData("line 2: (1,0) follows (1,1)", "0", "servers.config", "unsorted.history")]
     [InlineData("needs its number and the file that names all servers", "0")]
-    public async Task A_wrong_call_is_one_line_that_says_what_is_wrong(string words, params string[] arguments)
+    public async Task Invalid_arguments_give_one_error_line(string words, params string[] arguments)
     {
         File.WriteAllText(_folder["wrong.history"], "rubbish\n");
+        File.WriteAllText(_folder["unsorted.history"], "create a 1 1\ncreate b 1 0\n");
         var finished = await RunningProgram.RunOrdoAsync(_folder.Path, ["classic", "files", .. arguments]);
         Assert.Equal(1, finished.ExitCode);
         Assert.Contains(words, Assert.Single(finished.Errors), StringComparison.Ordinal);
@@ -171,42 +330,76 @@ public sealed class FilesTests : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var server in _servers)
-        {
-            await (server?.DisposeAsync() ?? ValueTask.CompletedTask);
-        }
-
+        await Task.WhenAll(_launched.Select(server => server.DisposeAsync().AsTask()));
         _folder.Dispose();
     }
 
-    private int ClientPort(int server) => _port + (3 * server) + 2;
+    private static bool IsLeaderLine(string line) => line.StartsWith(LeaderLine, StringComparison.Ordinal);
 
-    private Task StartAsync(params int[] servers) => StartAsync(history: [], servers);
+    private static bool IsListeningLine(string line) =>
+        line.StartsWith("CLIENT_LISTENER: LISTENING", StringComparison.Ordinal);
 
-    private async Task StartAsync(string[] history, params int[] servers)
+    private static async Task ReceivedAsync(RunningProgram peer, params string[] patterns)
     {
-        foreach (var server in servers)
+        foreach (var pattern in patterns)
         {
-            _servers[server] = RunningProgram.Ordo(
-                _folder.Path,
-                ["classic", "files", $"{server}", "servers.config", .. history]
-            );
-        }
-
-        foreach (var server in servers)
-        {
-            await _servers[server]!.LineAsync(line =>
-                line.StartsWith(
-                    _servers.Count(one => one is not null) > 1
-                        ? "FOLLOWER: New leader is"
-                        : "CLIENT_LISTENER: LISTENING",
-                    StringComparison.Ordinal
-                )
-            );
+            await peer.LineAsync(line => Regex.IsMatch(line, $"^{pattern}$"), pattern);
         }
     }
 
-    private async Task<IReadOnlyList<string>> AskAsync(int server, params string[] commands)
+    private int ServerPort(int server) => _port + (3 * server);
+
+    private int LeaderPort(int server) => ServerPort(server) + 1;
+
+    private int ClientPort(int server) => ServerPort(server) + 2;
+
+    private string HistoryOf(int server) => File.ReadAllText(_folder[$"server_{server}.history"]);
+
+    private void Launch(int server, params string[] historyFile)
+    {
+        var program = RunningProgram.Ordo(
+            _folder.Path,
+            ["classic", "files", $"{server}", "servers.config", .. historyFile]
+        );
+        _servers[server] = program;
+        _launched.Add(program);
+    }
+
+    /// <summary>Starts servers. If a majority is running then, it also waits until they have a leader.</summary>
+    private async Task StartAsync(params int[] servers)
+    {
+        foreach (var server in servers)
+        {
+            Launch(server);
+        }
+
+        var hasQuorum = _servers.Count(server => server is { Exited.IsCompleted: false }) > 1;
+        foreach (var server in servers)
+        {
+            await _servers[server]!.LineAsync(hasQuorum ? IsLeaderLine : IsListeningLine);
+        }
+    }
+
+    private async Task<string> FailToStartAsync(int server)
+    {
+        var finished = await RunningProgram.RunOrdoAsync(
+            _folder.Path,
+            ["classic", "files", $"{server}", "servers.config"]
+        );
+        Assert.Equal(1, finished.ExitCode);
+        return Assert.Single(finished.Errors);
+    }
+
+    private async Task<RunningProgram> StartPeerAsync(string role, int number, int other)
+    {
+        int[] numbers = [number, ServerPort(number), LeaderPort(number), ServerPort(other), LeaderPort(other)];
+        var peer = Python.Start("Files/files_peer.py", [], [role, .. numbers.Select(value => $"{value}")]);
+        await peer.LineAsync(line => line == "listening");
+        return peer;
+    }
+
+    /// <summary>Sends commands with the Python client, and returns the responses as Python string literals.</summary>
+    private async Task<IReadOnlyList<string>> SendAsync(int server, params string[] commands)
     {
         await using var client = Python.Start("Files/files_client.py", []);
         await client.TypeAllAsync(string.Concat(commands.Select(command => $"{ClientPort(server)} {command}\n")));
@@ -214,11 +407,23 @@ public sealed class FilesTests : IAsyncDisposable
         return client.Output;
     }
 
-    /// <summary>Waits until a server, which reads for itself, has caught up.</summary>
-    private Task HasAsync(int server, string command, params string[] answers) =>
-        Until.TrueAsync($"server {server} answers {answers[0]}", async () =>
-        {
-            var answer = (await AskAsync(server, command))[0];
-            return answers.Contains(answer);
-        });
+    /// <summary>Unlike the Python client, this reads a response of any length.</summary>
+    private async Task<string> SendDirectlyAsync(int server, string command)
+    {
+        using var client = new TcpClient("127.0.0.1", ClientPort(server));
+        using var reader = new StreamReader(client.GetStream());
+        client.Client.Send(Encoding.ASCII.GetBytes(Base64Message.Encode(command)));
+        client.Client.Shutdown(SocketShutdown.Send);
+        var response = await reader.ReadToEndAsync(TestContext.Current.CancellationToken);
+        return Encoding.UTF8.GetString(Convert.FromBase64String(response));
+    }
+
+    /// <summary>Repeats the command until the file exists, because an election may outlast a command.</summary>
+    private Task CreateAsync(int server, string file) =>
+        Until.TrueAsync($"server {server} creates {file}", async () =>
+            (await SendDirectlyAsync(server, $"create {file}")).Contains($"FILE '{file}'", StringComparison.Ordinal)
+        );
+
+    private Task HistoriesAreEqualAsync(params int[] servers) =>
+        Until.TrueAsync("the history files are equal", () => servers.Select(HistoryOf).Distinct().Count() == 1);
 }

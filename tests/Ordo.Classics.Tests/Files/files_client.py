@@ -1,6 +1,6 @@
-"""A client of replicated files (specs/s03, section 4), from Python's standard library: one connection for each command, one recv.
+"""A client of the replicated file system. Like the original, it uses one connection and one recv for each command.
 
-Reads "PORT COMMAND" from each line of its input, sends it to that port, and prints the answer as a Python string.
+It reads "PORT COMMAND" from each line of its input, sends the command to that port, and prints the response.
 """
 import base64
 import socket

@@ -1,0 +1,205 @@
+using Ordo.Classics.Machine.Files;
+
+namespace Ordo.Classics.Tests.Files;
+
+/// <summary>The rules of the election and of Zab, each in the situation that needs it.</summary>
+public sealed class FilesNodeTests
+{
+    private readonly ScriptedCluster _cluster = new();
+
+    [Fact]
+    public void The_highest_number_wins_among_equal_histories()
+    {
+        _cluster.Start(0, 1, 2);
+
+        Assert.Equal(2, _cluster.Leader);
+        Assert.Contains((0, 2, new Election(new Rank(0, default))), _cluster.Sent);
+        Assert.Contains((2, 0, new HigherId(new Rank(2, default))), _cluster.Sent);
+        Assert.Contains((0, 2, new LowerId(new Rank(0, default))), _cluster.Sent);
+        Assert.Contains((2, 0, new Coordinator(new Rank(2, default), IsEstablished: false)), _cluster.Sent);
+    }
+
+    [Fact]
+    public void A_change_survives_if_only_the_dead_leader_knew_that_it_was_committed()
+    {
+        _cluster.Start(0, 1, 2);
+        _cluster.Drops = (_, to, message) =>
+            message is TransactionCommit || (message is TransactionProposal && to == 1);
+        Assert.Contains("CREATED", _cluster.Execute(2, "create a"));
+
+        _cluster.Drops = (_, _, _) => false;
+        _cluster.Kill(2);
+        _cluster.Run(seconds: 2);
+
+        Assert.Equal(0, _cluster.Leader);
+        Assert.Contains("READING", _cluster.Execute(1, "read a"));
+    }
+
+    [Fact]
+    public void A_stale_winner_of_the_election_does_not_lead()
+    {
+        _cluster.Start(0, 1, 2);
+        _cluster.Kill(1);
+        _cluster.Execute(2, "create a");
+        _cluster.Kill(2);
+
+        _cluster.Drops = (from, _, message) => from == 0 && message is ElectionMessage;
+        _cluster.Sent.Clear();
+        _cluster.Start(1);
+
+        Assert.Contains(_cluster.Sent, sent => sent is (1, 0, Coordinator));
+        Assert.DoesNotContain(_cluster.Sent, sent => sent is (0, 1, FollowerInfo));
+        _cluster.Drops = (_, _, _) => false;
+        Assert.Contains("ALREADY EXISTS", _cluster.Execute(1, "create a"));
+    }
+
+    [Fact]
+    public void A_leader_resigns_if_a_follower_has_a_more_recent_history()
+    {
+        _cluster.Start(2);
+        _cluster.Sent.Clear();
+
+        _cluster.Deliver(0, 2, new FollowerInfo(new Rank(0, new Zxid(1, 5)), 1, AcceptedEpoch: 1, 0, 0));
+        _cluster.Run(seconds: 0.1);
+
+        Assert.DoesNotContain(_cluster.Sent, sent => sent.Message is NewEpoch);
+        Assert.Contains(_cluster.Sent, sent => sent.Message is Election);
+    }
+
+    [Fact]
+    public void A_restart_of_a_follower_does_not_change_the_leader()
+    {
+        _cluster.Start(0, 1);
+        _cluster.Start(2);
+        _cluster.Kill(2);
+        _cluster.Start(2);
+
+        Assert.Contains("CREATED", _cluster.Execute(2, "create a"));
+        Assert.All(_cluster.Sent.Where(sent => sent.Message is NewLeader), sent => Assert.Equal(1, sent.From));
+    }
+
+    [Theory]
+    [InlineData(nameof(TransactionRequest))]
+    [InlineData(nameof(TransactionAcknowledge))]
+    public void A_command_in_flight_during_a_failover_is_applied_once(string lostMessage)
+    {
+        _cluster.Start(0, 1, 2);
+        _cluster.Execute(0, "create a");
+        _cluster.Drops = (_, to, message) => to == 2 && message.GetType().Name == lostMessage;
+        var first = _cluster.Send(0, "append a x");
+        var second = _cluster.Send(0, "append a x");
+
+        _cluster.Kill(2);
+
+        Assert.Contains("WROTE", _cluster.ResponseTo(first));
+        Assert.Contains("WROTE", _cluster.ResponseTo(second));
+        Assert.Equal("SERVER: READING FILE 'a':\nx\nx\n", _cluster.Execute(0, "read a"));
+    }
+
+    [Fact]
+    public void A_minority_serves_reads_and_says_whether_a_change_was_sent()
+    {
+        _cluster.Start(0, 1, 2);
+        _cluster.Execute(0, "create a");
+        _cluster.Drops = (from, to, _) => from == 0 || to == 0;
+
+        Assert.Equal("    SERVER: ERROR: OUTCOME UNKNOWN, 'create b'\n", _cluster.Execute(0, "create b"));
+        Assert.Equal("    SERVER: ERROR: NO QUORUM, 'create c' NOT COMMITTED\n", _cluster.Execute(0, "create c"));
+        Assert.Equal("SERVER: READING FILE 'a':\n", _cluster.Execute(0, "read a"));
+    }
+
+    [Fact]
+    public void An_empty_server_does_not_vote_until_it_has_caught_up()
+    {
+        _cluster.Start(0, 1, 2);
+        _cluster.Kill(0);
+        _cluster.Execute(2, "create a");
+        _cluster.Kill(1, losesDisk: true);
+        _cluster.Kill(2);
+
+        // These two are a majority, but neither has the change.
+        _cluster.Start(0, 1);
+        Assert.Contains("NO QUORUM", _cluster.Execute(0, "create a"));
+
+        _cluster.Start(2);
+        _cluster.Kill(2);
+        Assert.Contains("ALREADY EXISTS", _cluster.Execute(1, "create a"));
+    }
+
+    [Fact]
+    public void An_empty_server_does_not_join_a_leader_that_has_been_replaced()
+    {
+        _cluster.Start(0, 1, 2);
+        _cluster.Drops = (from, to, _) => from == 2 || to == 2;
+        _cluster.Sent.Clear();
+
+        // Server 2 still believes that it leads. For all it knows, server 1 helped to elect another leader.
+        _cluster.Deliver(1, 2, new FollowerInfo(new Rank(1, default), 1, AcceptedEpoch: 0, 0, 0));
+        _cluster.Deliver(1, 2, new HeartbeatAcknowledge(1));
+        _cluster.Run(seconds: 2);
+
+        Assert.Contains(_cluster.Sent, sent => sent is (2, 1, LeaderInfo));
+        Assert.DoesNotContain(_cluster.Sent, sent => sent is (2, 1, HistoryReplay));
+    }
+
+    [Fact]
+    public void An_interrupted_replay_has_no_effect_even_after_a_crash()
+    {
+        _cluster.Start(0, 1, 2);
+        _cluster.Execute(2, "create a");
+        _cluster.Kill(0);
+        _cluster.Execute(2, "delete a");
+        _cluster.Execute(2, "create a");
+        _cluster.Execute(2, "append a new");
+
+        _cluster.Drops = (_, _, message) => message is NewLeader;
+        _cluster.Start(0);
+        Assert.Contains(_cluster.Sent, sent => sent is (2, 0, TransactionCommit { Transaction.Command.Text: "new" }));
+        Assert.Equal("SERVER: READING FILE 'a':\n", _cluster.Execute(0, "read a"));
+        _cluster.Kill(0);
+        _cluster.Start(0);
+        Assert.Equal("SERVER: READING FILE 'a':\n", _cluster.Execute(0, "read a"));
+
+        _cluster.Drops = (_, _, _) => false;
+        _cluster.Kill(0);
+        _cluster.Start(0);
+        Assert.Equal("SERVER: READING FILE 'a':\nnew\n", _cluster.Execute(0, "read a"));
+    }
+
+    [Fact]
+    public void A_new_cluster_continues_after_the_last_epoch_of_an_imported_history()
+    {
+        _cluster.StartFrom(0, Imported("create a", epoch: 7));
+        _cluster.Start(1, 2);
+
+        Assert.Contains("ALREADY EXISTS", _cluster.Execute(2, "create a"));
+        Assert.Contains(_cluster.Sent, sent => sent.Message is TransactionProposal { Transaction.Zxid: (8, 0) });
+    }
+
+    [Fact]
+    public void An_imported_history_does_not_replace_that_of_a_running_cluster()
+    {
+        _cluster.Start(0, 1);
+        _cluster.Execute(0, "create a");
+
+        _cluster.StartFrom(2, Imported("create b", epoch: 7));
+
+        Assert.Contains("READING", _cluster.Execute(2, "read a"));
+        Assert.Contains("NOT IN FILESYSTEM", _cluster.Execute(2, "read b"));
+    }
+
+    [Fact]
+    public void Commands_beyond_the_limit_are_rejected_at_once()
+    {
+        _cluster.Start(0);
+        for (var count = 0; count < FilesNode.MaxPendingRequests; count++)
+        {
+            _cluster.Send(0, "create a");
+        }
+
+        Assert.Contains("TOO MANY PENDING COMMANDS", _cluster.Execute(0, "create a"));
+    }
+
+    private static Transaction Imported(string command, long epoch) =>
+        new(new Zxid(epoch, 0), ScriptedCluster.Parse(command), Transaction.Replayed, RequestId: 0);
+}

@@ -1,0 +1,124 @@
+using Ordo.Classics.Machine;
+using Ordo.Classics.Machine.Files;
+using Ordo.Classics.Simulator;
+using Ordo.Machine;
+
+namespace Ordo.Classics.Tests.Files;
+
+/// <summary>Runs the simulator on the real server, and on servers with injected bugs.</summary>
+public sealed class FilesSimulationTests
+{
+    private const int MaxSeedsToFindBug = 200;
+
+    [Fact]
+    public void The_invariants_hold_through_crashes_partitions_and_lost_disks()
+    {
+        for (var seed = 1UL; seed <= 100; seed++)
+        {
+            var failure = Record.Exception(() => FilesScenario.Run(seed, trace: null));
+            Assert.True(failure is null, $"Seed {seed}: {failure}");
+        }
+    }
+
+    [Fact]
+    public void Servers_that_forget_their_last_records_commit_different_sequences() =>
+        AssertCaught(FilesScenario.SameSequence, (options, records) =>
+            new FilesNode(options, [.. records.SkipLast(6)])
+        );
+
+    [Fact]
+    public void Empty_servers_that_vote_commit_different_sequences() =>
+        AssertCaught(
+            FilesScenario.SameSequence,
+            Rewriting(message =>
+                message is FollowerInfo { AcceptedEpoch: 0 } info ? [info with { AcceptedEpoch = 1 }] : [message]
+            )
+        );
+
+    [Fact]
+    public void A_success_response_without_a_commit_is_a_lost_change() =>
+        AssertCaught(FilesScenario.NothingLost, Responding("OUTCOME UNKNOWN", instead: "WROTE"));
+
+    [Fact]
+    public void No_quorum_for_a_command_that_was_sent_is_caught_when_it_commits() =>
+        AssertCaught(FilesScenario.NoQuorumIsFinal, Responding("OUTCOME UNKNOWN", instead: "NO QUORUM"));
+
+    [Fact]
+    public void A_request_that_is_forwarded_twice_is_applied_twice() =>
+        AssertCaught(
+            FilesScenario.NothingTwice,
+            Rewriting(message => message is TransactionRequest ? [message, message] : [message])
+        );
+
+    [Fact]
+    public void Servers_that_forget_their_epochs_elect_two_leaders_in_one_epoch() =>
+        AssertCaught(FilesScenario.OneLeaderPerEpoch, (options, _) => new FilesNode(options, records: []));
+
+    [Fact]
+    public void A_winner_that_never_sends_coordinator_makes_no_progress() =>
+        AssertCaught(FilesScenario.Progress, Rewriting(message => message is Coordinator ? [] : [message]));
+
+    private static FilesScenario.NodeFactory Responding(string text, string instead) =>
+        Rewriting(message =>
+            message is ClientResponse response
+                ? [new ClientResponse(response.Text.Replace(text, instead, StringComparison.Ordinal))]
+                : [message]
+        );
+
+    private static FilesScenario.NodeFactory Rewriting(Func<Message, Message[]> rewrite) =>
+        (options, records) => new RewritingNode(new FilesNode(options, records), rewrite);
+
+    private static void AssertCaught(string invariant, FilesScenario.NodeFactory createNode)
+    {
+        for (var seed = 1UL; seed <= MaxSeedsToFindBug; seed++)
+        {
+            try
+            {
+                FilesScenario.Run(seed, trace: null, createNode);
+            }
+            catch (InvariantViolationException violation)
+            {
+                if (violation.Invariant == invariant)
+                {
+                    return;
+                }
+            }
+        }
+
+        Assert.Fail($"None of {MaxSeedsToFindBug} seeds violated the invariant: {invariant}");
+    }
+
+    /// <summary>Replaces each message that a node sends.</summary>
+    private sealed class RewritingNode(FilesNode node, Func<Message, Message[]> rewrite) : INode<Message>
+    {
+        public Instant NextTick => node.NextTick;
+
+        public void Start(Instant now, Effects<Message> effects) => Step(effects, own => node.Start(now, own));
+
+        public void Receive(Address from, Message message, Instant now, Effects<Message> effects) =>
+            Step(effects, own => node.Receive(from, message, now, own));
+
+        public void OnDisconnected(Address peer, Instant now, Effects<Message> effects) =>
+            Step(effects, own => node.OnDisconnected(peer, now, own));
+
+        public void Tick(Instant now, Effects<Message> effects) => Step(effects, own => node.Tick(now, own));
+
+        private void Step(Effects<Message> effects, Action<Effects<Message>> input)
+        {
+            var own = new Effects<Message>();
+            input(own);
+            foreach (var record in own.Records)
+            {
+                effects.Persist(record);
+            }
+
+            foreach (var (to, message) in own.Messages)
+            {
+                foreach (var replacement in rewrite(message))
+                {
+                    effects.Send(to, replacement);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,55 @@
+using Ordo.Classics.Files;
+using Ordo.Classics.Machine.Files;
+
+namespace Ordo.Classics.Tests.Files;
+
+/// <summary>The encoding of the messages between servers.</summary>
+public sealed class PeerProtocolTests
+{
+    [Fact]
+    public void An_election_has_the_bytes_of_the_original() =>
+        Assert.Equal("ZWxlY3Rpb24=-MQ==-MA==-MA==\n", PeerProtocol.Format(new Election(new Rank(1, default))));
+
+    [Fact]
+    public void Every_message_is_parsed_as_it_was_sent()
+    {
+        var rank = new Rank(1, new Zxid(2, 3));
+        var command = ScriptedCluster.Parse("append a " + new string('€', FileCommand.MaxLength - 9));
+        var transaction = new Transaction(new Zxid(4, 5), command, Origin: 6, RequestId: 7);
+        Message[] messages =
+        [
+            new Election(rank),
+            new HigherId(rank),
+            new LowerId(rank),
+            new Coordinator(rank, IsEstablished: true),
+            new FollowerInfo(rank, 4, 5, 6, ulong.MaxValue),
+            new LeaderInfo(1),
+            new NewEpoch(2),
+            new EpochAcknowledge(),
+            new HistoryReplay(3),
+            new NewLeader(4, 5),
+            new NewLeaderAcknowledge(),
+            new NewLeaderCommit(6),
+            new TransactionRequest(command, 7, 8),
+            new TransactionProposal(transaction),
+            new TransactionAcknowledge(transaction),
+            new TransactionCommit(transaction with { Origin = Transaction.Replayed }),
+            new Heartbeat(9),
+            new HeartbeatAcknowledge(10),
+        ];
+
+        Assert.Equal(messages, messages.Select(PeerProtocol.Format).Select(PeerProtocol.Parse));
+        Assert.All(messages, message => Assert.True(PeerProtocol.Format(message).Length <= PeerProtocol.MaxLineBytes));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("coordinator")]
+    [InlineData("election|1|0")]
+    [InlineData("election|1|-1|0")]
+    [InlineData("new_epoch|9223372036854775807")]
+    [InlineData("history_replay|4294967296")]
+    [InlineData("transaction_proposal|read a|1|0|0|0")]
+    public void An_invalid_message_is_rejected(string elements) =>
+        Assert.Throws<FormatException>(() => PeerProtocol.Parse(Base64Message.Encode(elements.Split('|'))));
+}
