@@ -8,6 +8,7 @@ return OrdoProgram.Run(
     ("etcd", Verbs.CreateEtcd),
     ("restart", Verbs.CreateRestart),
     ("members", Verbs.CreateMembers),
+    ("files-failover", FilesFailoverBench.CreateVerb),
     ("topics", Verbs.CreateTopics),
     ("readers", Verbs.CreateReaders),
     ("numbers", Verbs.CreateNumbers),
