@@ -8,7 +8,8 @@ namespace Ordo.Classics.Simulator;
 /// </param>
 internal sealed record Scenario(string Name, Action<ulong, TextWriter?> Run)
 {
-    public static IReadOnlyList<Scenario> All { get; } = [];
+    public static IReadOnlyList<Scenario> All { get; } =
+    [new("primary", PrimaryScenario.RunPrimary), new("multicast", PrimaryScenario.RunMulticast)];
 }
 
 /// <summary>A checker has found a violation.</summary>

@@ -1,197 +1,213 @@
 using System.CommandLine;
 using System.Net;
-using System.Net.Sockets;
-using System.Text;
+using Ordo.Classics.Machine.Primary;
 using Ordo.CommandLine;
-using Ordo.Server.Options;
+using Ordo.Hosting;
 using Ordo.Systems;
 
 namespace Ordo.Classics.Primary;
 
-/// <summary><c>ordo classic primary</c>: ids from any server over XML-RPC, for existing clients (specs/s02).</summary>
+/// <summary><c>ordo classic primary</c>: the controller, a single server, and the client.</summary>
 internal static class PrimaryCommand
 {
     private const string LogFile = "log.txt";
+    private const string DetailsMethod = "get_all_server_details";
 
-    /// <summary>Builds the verb.</summary>
+    /// <summary>This is longer than a server lets a request wait, so that the server's explanation arrives.</summary>
+    private static readonly TimeSpan ClientTimeout = TimeSpan.FromMinutes(3);
+
     public static Verb Create()
     {
-        var config = Config();
-        var cluster = new ClusterOptions("primary");
-        var verb = new Verb(
+        var options = new SharedOptions();
+        var processes = new Option<bool>("--processes")
+        {
+            Description = "Run each server in its own process, so that any of them can be killed.",
+        };
+        var command = new Verb(
             "primary",
-            $"Gives ids over XML-RPC: every server answers {IdServer.GetId}, and all hold the same last id. Ctrl-C ends it; it goes on above the last id.",
+            "Issues IDs over XML-RPC by primary-based total order broadcast. A client can call get_id on any server.",
             "ordo classic primary",
             "ordo classic primary --config config.json --processes",
+            "ordo classic primary --protocol multicast",
             "ordo classic primary client 127.0.0.1 6485"
         )
         {
-            config,
-            cluster.Data,
-            cluster.Server,
-            cluster.Processes,
+            processes,
             CreateServer(),
             CreateClient(),
         };
-        verb.SetServer(
-            async (parsed, stop) =>
-            {
-                var settings = PrimaryConfig.Read(parsed.GetValue(config));
-                await using var log = new ServerLog(parsed.InvocationConfiguration.Output, LogFile);
-                var details = XmlRpc.Struct(
-                    settings.Numbers.Select(server =>
-                        (
-                            $"{server}",
-                            XmlRpc.Array(XmlRpc.String(settings.Address), XmlRpc.Int(settings.ListedPortOf(server)))
-                        )
-                    )
-                );
-                await using var controller = await XmlRpcPort.ListenAsync(
-                    new IPEndPoint(settings.Host, settings.ControllerPort),
-                    "get_all_server_details",
-                    () => Task.FromResult(details),
+        options.AddTo(command);
+        command.SetServer(
+            (parsed, stop) =>
+                RunControllerAsync(
+                    options.Read(parsed),
+                    parsed.GetValue(processes) ? options.ToArguments(parsed) : null,
+                    parsed.InvocationConfiguration.Output,
                     stop
-                );
-                log.Info($"Controller Node started on {settings.Address}:{settings.ControllerPort}");
-                log.Info($"Starting {settings.Servers} servers");
-                log.Info("Server 1 is the primary server");
-                if (parsed.GetValue(cluster.Processes))
-                {
-                    string[] words =
-                    [
-                        .. settings.Path is { } path ? (string[])[config.Name, path] : [],
-                        .. cluster.WordsFor(parsed),
-                    ];
-                    await using var servers = new ServerProcesses(
-                        settings.Numbers.Select(number =>
-                            (string[])[SystemVerb.Name, "primary", "server", $"{number}", .. words]
-                        ),
-                        (_, line) => log.Pass(line)
-                    );
-                    await servers.EndedAsync(stop);
-                }
-                else
-                {
-                    await Parallel.ForEachAsync(
-                        settings.Numbers,
-                        new ParallelOptions { CancellationToken = stop, MaxDegreeOfParallelism = settings.Servers },
-                        async (number, end) => await RunAsync(number, settings, cluster, parsed, log, end)
-                    );
-                }
-            }
+                )
         );
-        return verb;
+        return command;
     }
 
-    private static Option<string?> Config() =>
-        new("--config")
+    /// <param name="options">The options of the cluster.</param>
+    /// <param name="processArguments">The options of each server's process, or null to run all in this process.</param>
+    /// <param name="console">Receives the log lines.</param>
+    /// <param name="stop">Stops the cluster.</param>
+    private static async Task RunControllerAsync(
+        ServerOptions options,
+        IReadOnlyList<string>? processArguments,
+        TextWriter console,
+        CancellationToken stop
+    )
+    {
+        var config = options.Config;
+        await using var log = new ServerLog(console, LogFile);
+        await using var controller = await ListenAsControllerAsync(config, stop);
+        log.Info($"Controller Node started on {config.Address}:{config.ControllerPort}");
+        options.Data.PrepareRun(options.Protocol, config.Servers);
+        log.Info($"Starting {config.Servers} servers");
+        if (processArguments is null)
         {
-            Description =
-                "Where the servers listen. Default ./config.json where there is one, else three servers of this machine.",
-            HelpName = "FILE",
-        };
+            await Parallel.ForEachAsync(
+                config.Numbers,
+                new ParallelOptions { CancellationToken = stop, MaxDegreeOfParallelism = config.Servers },
+                async (number, cancellation) => await IdServer.RunAsync(number, options, log, cancellation)
+            );
+            return;
+        }
+
+        var commands = config.Numbers.Select(number =>
+            (string[])[SystemVerb.Name, "primary", "server", $"{number}", .. processArguments]
+        );
+        await using var servers = new ServerProcesses(commands, (_, line) => log.WriteLine(line));
+        await servers.EndedAsync(stop);
+    }
+
+    private static Task<ServerPorts> ListenAsControllerAsync(PrimaryConfig config, CancellationToken stop)
+    {
+        var details = config.Numbers.ToDictionary(
+            server => $"{server}",
+            object? (server) => new object[] { config.Address, config.InternalPortOf(server) }
+        );
+        return XmlRpcPort.ListenAsync(
+            new IPEndPoint(config.Host, config.ControllerPort),
+            (call, _) =>
+                call.Method == DetailsMethod
+                    ? Task.FromResult<object?>(details)
+                    : throw XmlRpcFaultException.NotSupported(call.Method),
+            stop
+        );
+    }
 
     private static Verb CreateServer()
     {
-        var number = VerbOptions.NumberArgument("N", "Which of the servers.", 1, PrimaryConfig.MaxServers);
-        var config = Config();
-        var cluster = new ClusterOptions("primary");
-        var verb = new Verb(
-            "server",
-            "Runs one of the servers, in a process of its own.",
-            "ordo classic primary server 2"
-        )
-        {
-            number,
-            config,
-            cluster.Data,
-            cluster.Server,
-        };
-        verb.SetServer(
+        var number = VerbOptions.NumberArgument("N", "The number of the server.", 1, PrimaryConfig.MaxServers);
+        var options = new SharedOptions();
+        var command = new Verb("server", "Runs one of the servers.", "ordo classic primary server 2") { number };
+        options.AddTo(command);
+        command.SetServer(
             async (parsed, stop) =>
             {
-                var settings = PrimaryConfig.Read(parsed.GetValue(config));
+                var serverOptions = options.Read(parsed);
                 var server = parsed.GetRequiredValue(number);
-                if (!settings.Numbers.Contains(server))
+                if (server > serverOptions.Config.Servers)
                 {
                     throw new CommandException(
-                        $"there is no server {server}; allowed: 1 to {settings.Servers}.",
+                        $"There is no server {server}. Use 1 to {serverOptions.Config.Servers}.",
                         CommandException.Usage
                     );
                 }
 
                 await using var log = new ServerLog(parsed.InvocationConfiguration.Output);
-                await RunAsync(server, settings, cluster, parsed, log, stop);
+                await IdServer.RunAsync(server, serverOptions, log, stop);
             }
         );
-        return verb;
+        return command;
     }
 
     private static Verb CreateClient() =>
         ServerVerb.CreateClient(
-            "Asks one server for an id.",
+            "Requests one ID from a server.",
             "ordo classic primary client 127.0.0.1 6485",
             async (server, output, cancellation) =>
-                output.WriteLine($"Current ID is : {await AskAsync(server, cancellation)} ")
+                await output.WriteLineAsync($"Current ID is : {await GetIdAsync(server, cancellation)} ")
         );
 
-    /// <summary>Runs a server, which is a member of the cluster that keeps the ids.</summary>
-    private static async Task RunAsync(
-        int number,
-        PrimaryConfig config,
-        ClusterOptions cluster,
-        ParseResult parsed,
-        ServerLog log,
-        CancellationToken stop
-    )
+    private static async Task<object?> GetIdAsync(HostAndPort server, CancellationToken cancellation)
     {
         try
         {
-            await using var order = await cluster.OpenAsync(parsed, stop, Join, $"server-{number}");
-            await order.RunAsync(
-                end => new IdServer(number, order.Client.Topic("classic-primary"), log.Info).RunAsync(config, end),
-                stop
+            using var client = new XmlRpcClient(server.ToUri());
+            return await client.CallAsync(new XmlRpcCall(IdServer.GetIdMethod, []), ClientTimeout, cancellation);
+        }
+        catch (XmlRpcFaultException fault)
+        {
+            throw new CommandException($"{server} issued no ID: {fault.Message}");
+        }
+        catch (IOException)
+        {
+            throw new CommandException(
+                $"No server responds at {server}. Try another one, or start them with 'ordo {SystemVerb.Name} primary'."
             );
-        }
-        catch (CommandException)
-        {
-            log.Error($"Error in server {number}");
-            throw;
-        }
-
-        void Join(OrdoMemberOptions member)
-        {
-            member.Member = number;
-            foreach (var other in config.Numbers)
-            {
-                member.Members.Add(
-                    new MemberEntry(
-                        other,
-                        $"{config.PeerHost}",
-                        ApiPort: 0,
-                        config.ListedPortOf(other),
-                        $"server-{other}"
-                    )
-                );
-            }
         }
     }
 
-    private static async Task<long> AskAsync(HostAndPort server, CancellationToken cancellation)
+    /// <summary>The command-line options that the controller and a single server have in common.</summary>
+    private sealed class SharedOptions
     {
-        try
+        private readonly Option<string?> _config = new("--config")
         {
-            using var client = new HttpClient();
-            using var call = new StringContent(XmlRpc.Call(IdServer.GetId), Encoding.UTF8, XmlRpc.ContentType);
-            using var answer = await client.PostAsync(new Uri(server.ToUri(), "/RPC2"), call, cancellation);
-            return XmlRpc.ReadInt(await answer.Content.ReadAsStringAsync(cancellation))
-                ?? throw new CommandException($"{server} has no id now: its own lines say why.");
-        }
-        catch (Exception failure) when (failure is HttpRequestException or SocketException)
+            Description = "The configuration file. Default ./config.json if it exists, otherwise three local servers.",
+            HelpName = "FILE",
+        };
+
+        private readonly Option<string> _data = new("--data")
         {
-            throw new CommandException(
-                $"no server answers at {server}: ask another one, or start some with 'ordo {SystemVerb.Name} primary'."
+            Description = "The directory in which the servers store their state.",
+            HelpName = "DIR",
+            DefaultValueFactory = _ => Path.Combine("ordo-data", "primary"),
+        };
+
+        private readonly Option<string> _protocol = new Option<string>("--protocol")
+        {
+            Description =
+                "How requests are ordered. 'primary' needs a majority of the servers. 'multicast' is Lamport's totally "
+                + "ordered multicast, which has no primary, needs FIFO channels, and blocks while any server is down.",
+            DefaultValueFactory = _ => "primary",
+        }.AcceptOnlyFromAmong("primary", "multicast");
+
+        private readonly Option<TimeSpan?> _failureTimeout = VerbOptions.Seconds(
+            "--failure-timeout",
+            "How long a server may be silent before the others consider it down. Default 1.",
+            min: 0.5,
+            max: 60
+        );
+
+        private Option[] All => [_config, _data, _protocol, _failureTimeout];
+
+        public void AddTo(Command command) => Array.ForEach(All, command.Add);
+
+        public ServerOptions Read(ParseResult parsed) =>
+            new(
+                PrimaryConfig.Read(parsed.GetValue(_config)),
+                new DataDirectory(parsed.GetRequiredValue(_data)),
+                Enum.Parse<Protocol>(parsed.GetRequiredValue(_protocol), ignoreCase: true),
+                parsed.GetValue(_failureTimeout) ?? NodeSettings.DefaultFailureTimeout
             );
+
+        /// <summary>Returns the options that were given, so that they can be passed on to a server's process.</summary>
+        public List<string> ToArguments(ParseResult parsed)
+        {
+            List<string> arguments = [];
+            foreach (var option in All)
+            {
+                if (parsed.GetResult(option) is { Tokens: [var value] })
+                {
+                    arguments.AddRange(option.Name, value.Value);
+                }
+            }
+
+            return arguments;
         }
     }
 }

@@ -5,19 +5,21 @@ using Ordo.CommandLine;
 
 namespace Ordo.Classics.Primary;
 
-/// <summary>Where the controller and the servers listen (specs/s02 §3).</summary>
+/// <summary>The contents of <c>config.json</c>, which says where the controller and the servers listen.</summary>
 internal sealed record PrimaryConfig
 {
-    /// <summary>Each is a member that keeps the ids on its disk.</summary>
     public const int MaxServers = 25;
 
     private const string DefaultFile = "config.json";
+    private const string Example =
+        """{"MASTER_ADDRESS": "127.0.0.1", "MASTER_PORT": 3896, "NO_OF_SERVERS": 3, "PORT_START_RANGE": 5485}""";
 
-    /// <summary>How far the port for clients is from the one that a server is listed with.</summary>
-    private const int ToClientPort = 1000;
+    /// <summary>The distance from a server's internal port to its client port.</summary>
+    private const int ClientPortOffset = 1000;
 
+    /// <summary>The original's default is 0.0.0.0. The ports have no authentication, so ours is loopback.</summary>
     [JsonPropertyName("MASTER_ADDRESS")]
-    public string Address { get; init; } = "127.0.0.1"; // The original says 0.0.0.0, which is for whoever has a network to serve.
+    public string Address { get; init; } = "127.0.0.1";
 
     [JsonPropertyName("MASTER_PORT")]
     public int ControllerPort { get; init; } = 3896;
@@ -28,25 +30,26 @@ internal sealed record PrimaryConfig
     [JsonPropertyName("PORT_START_RANGE")]
     public int StartPort { get; init; } = 5485;
 
-    /// <summary>The file that it was read from; null for what holds without one.</summary>
-    [JsonIgnore]
-    public string? Path { get; private init; }
-
     public IEnumerable<int> Numbers => Enumerable.Range(1, Servers);
 
-    /// <summary>Where the servers reach each other.</summary>
-    public IPAddress PeerHost => Host.Equals(IPAddress.Any) ? IPAddress.Loopback : Host;
-
+    /// <summary>The address on which all ports listen.</summary>
     public IPAddress Host => Address == "localhost" ? IPAddress.Loopback : IPAddress.Parse(Address);
 
-    public int ListedPortOf(int server) => StartPort + server - 1;
+    public int InternalPortOf(int server) => StartPort + server - 1;
 
-    public int ClientPortOf(int server) => ListedPortOf(server) + ToClientPort;
+    public int ClientPortOf(int server) => InternalPortOf(server) + ClientPortOffset;
 
-    /// <summary>
-    /// Reads a <c>config.json</c>, by default that of the working folder; what is left out has its default.
-    /// </summary>
-    /// <exception cref="CommandException">It cannot be read, or a value is none.</exception>
+    /// <summary>Returns where the other servers reach a server.</summary>
+    public Uri InternalUriOf(int server)
+    {
+        var listensEverywhere = Host.Equals(IPAddress.Any) || Host.Equals(IPAddress.IPv6Any);
+        return new Uri(
+            $"http://{new IPEndPoint(listensEverywhere ? IPAddress.Loopback : Host, InternalPortOf(server))}"
+        );
+    }
+
+    /// <summary>Reads a file, by default the one in the working directory. Missing keys have their defaults.</summary>
+    /// <exception cref="CommandException">The file is malformed, or a value is out of range.</exception>
     public static PrimaryConfig Read(string? path)
     {
         if (path is null && !File.Exists(DefaultFile))
@@ -57,33 +60,39 @@ internal sealed record PrimaryConfig
         path ??= DefaultFile;
         try
         {
-            return (JsonSerializer.Deserialize<PrimaryConfig>(File.ReadAllText(path)) ?? new PrimaryConfig()).Check(
-                path
-            ) with
-            {
-                Path = path,
-            };
+            var config = JsonSerializer.Deserialize<PrimaryConfig>(File.ReadAllText(path)) ?? new PrimaryConfig();
+            return config.Validate() is { } error ? throw new CommandException($"{path}: {error}") : config;
         }
-        catch (JsonException failure)
+        catch (JsonException error)
         {
-            throw new CommandException(
-                $"{path}, line {(failure.LineNumber ?? 0) + 1}: expected {{\"MASTER_ADDRESS\": \"127.0.0.1\", \"MASTER_PORT\": 3896, \"NO_OF_SERVERS\": 3, \"PORT_START_RANGE\": 5485}}."
-            );
+            throw new CommandException($"{path}, line {(error.LineNumber ?? 0) + 1}: expected JSON such as {Example}.");
         }
     }
 
-    private PrimaryConfig Check(string path)
+    private string? Validate()
     {
-        var problem =
-            Address != "localhost" && !IPAddress.TryParse(Address, out _)
-                ? $"MASTER_ADDRESS is '{Address}'; allowed: an IP address or localhost"
-            : Servers is < 1 or > MaxServers ? $"NO_OF_SERVERS is {Servers}; allowed: 1 to {MaxServers}"
-            : StartPort < 1 || StartPort > IPEndPoint.MaxPort - ToClientPort - Servers + 1
-                ? $"PORT_START_RANGE is {StartPort}; allowed: 1 to {IPEndPoint.MaxPort - ToClientPort - Servers + 1}"
-            : ControllerPort is < 1 or > IPEndPoint.MaxPort
-            || Numbers.Any(server => ControllerPort == ListedPortOf(server) || ControllerPort == ClientPortOf(server))
-                ? $"MASTER_PORT is {ControllerPort}; allowed: 1 to {IPEndPoint.MaxPort}, and none of the servers"
-            : null;
-        return problem is null ? this : throw new CommandException($"{path}: {problem}.");
+        if (Address != "localhost" && !IPAddress.TryParse(Address, out _))
+        {
+            return $"MASTER_ADDRESS is '{Address}'. Use an IP address or localhost.";
+        }
+
+        if (Servers is < 1 or > MaxServers)
+        {
+            return $"NO_OF_SERVERS is {Servers}. Use 1 to {MaxServers}.";
+        }
+
+        var maxStartPort = IPEndPoint.MaxPort - ClientPortOffset - Servers + 1;
+        if (StartPort < 1 || StartPort > maxStartPort)
+        {
+            return $"PORT_START_RANGE is {StartPort}. Use 1 to {maxStartPort}.";
+        }
+
+        var serverPorts = Numbers.Select(InternalPortOf).Concat(Numbers.Select(ClientPortOf));
+        if (ControllerPort is < 1 or > IPEndPoint.MaxPort || serverPorts.Contains(ControllerPort))
+        {
+            return $"MASTER_PORT is {ControllerPort}. Use a port from 1 to {IPEndPoint.MaxPort} that no server uses.";
+        }
+
+        return null;
     }
 }

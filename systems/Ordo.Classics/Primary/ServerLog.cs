@@ -3,10 +3,10 @@ using Ordo.CommandLine;
 
 namespace Ordo.Classics.Primary;
 
-/// <summary>The lines of specs/s02 §5, on the console and, for the first process, at the end of a file.</summary>
+/// <summary>Writes lines in the original's format to the console and, in the controller, also to a file.</summary>
 internal sealed class ServerLog : IAsyncDisposable
 {
-    private static readonly LinePrinterOptions Many = new() { MaxWaiting = 100_000 };
+    private static readonly LinePrinterOptions PrinterOptions = new() { MaxWaiting = 100_000 };
 
     private readonly StreamWriter? _file;
     private readonly LinePrinter[] _printers;
@@ -14,17 +14,20 @@ internal sealed class ServerLog : IAsyncDisposable
     public ServerLog(TextWriter console, string? path = null)
     {
         _file = path is null ? null : new StreamWriter(path, append: true);
-        _printers = [.. new[] { console, _file }.OfType<TextWriter>().Select(output => new LinePrinter(output, Many))];
+        _printers =
+        [
+            .. new[] { console, _file }.OfType<TextWriter>().Select(output => new LinePrinter(output, PrinterOptions)),
+        ];
     }
 
     public void Info(string line) => Print("INFO ", line);
 
     public void Error(string line) => Print("ERROR", line);
 
-    /// <summary>Prints a whole line of another server.</summary>
-    public void Pass(string line)
+    /// <summary>Writes a line that is already formatted, such as one from a server's process.</summary>
+    public void WriteLine(string line)
     {
-        lock (_printers) // Both show one order.
+        lock (_printers) // The console and the file show the same order.
         {
             foreach (var printer in _printers)
             {
@@ -44,5 +47,7 @@ internal sealed class ServerLog : IAsyncDisposable
     }
 
     private void Print(string level, string line) =>
-        Pass(string.Create(CultureInfo.InvariantCulture, $"[{DateTime.Now:yyyy-MM-dd HH:mm:ss}] [{level}] {line}"));
+        WriteLine(
+            string.Create(CultureInfo.InvariantCulture, $"[{DateTime.Now:yyyy-MM-dd HH:mm:ss}] [{level}] {line}")
+        );
 }

@@ -1,63 +1,161 @@
+using System.Collections;
+using System.Globalization;
+using System.Text;
 using System.Xml;
 using System.Xml.Linq;
 
 namespace Ordo.Classics.Primary;
 
-/// <summary>
-/// The part of XML-RPC that this system speaks (xmlrpc.com/spec): calls without parameters, and their answers.
-/// </summary>
+/// <summary>A method name with its parameters.</summary>
+internal sealed record XmlRpcCall(string Method, IReadOnlyList<object?> Parameters);
+
+/// <summary>An XML-RPC fault, which a method throws and a client receives.</summary>
+internal sealed class XmlRpcFaultException(string message, long code = XmlRpcFaultException.GeneralCode)
+    : Exception(message)
+{
+    /// <summary>The code that Python's server uses for every error.</summary>
+    public const int GeneralCode = 1;
+
+    public long Code { get; } = code;
+
+    public static XmlRpcFaultException NotSupported(string method) =>
+        new($"<class 'Exception'>:method \"{method}\" is not supported");
+}
+
+/// <summary>Reads and writes XML-RPC (https://xmlrpc.com/spec.md), with the extensions nil and i8.</summary>
+/// <remarks>
+/// A value is null, an integer, a string, a list, or a dictionary with string keys. Integers are read as
+/// <see cref="long"/>. The scalar types that this system does not use are read as their text.
+/// </remarks>
 internal static class XmlRpc
 {
     public const string ContentType = "text/xml";
+    public const int MaxBodyBytes = 1024 * 1024;
 
-    private static readonly XmlReaderSettings Settings = new() { Async = true };
+    private const int MaxDepth = 32;
 
-    /// <summary>The name of the method that is called.</summary>
-    /// <exception cref="XmlException">The text is no call.</exception>
-    public static async Task<string> ReadCallAsync(Stream body, CancellationToken cancellation)
+    public static byte[] WriteCall(XmlRpcCall call) =>
+        Write(new XElement("methodCall", new XElement("methodName", call.Method), WriteParameters(call.Parameters)));
+
+    public static byte[] WriteResponse(object? result) =>
+        Write(new XElement("methodResponse", WriteParameters([result])));
+
+    public static byte[] WriteFault(XmlRpcFaultException fault)
     {
-        using var reader = XmlReader.Create(body, Settings);
-        var call = await XDocument.LoadAsync(reader, LoadOptions.None, cancellation);
-        return call.Root is { Name.LocalName: "methodCall" } root && root.Element("methodName") is { } method
-            ? method.Value
-            : throw new XmlException("the body is no methodCall with a methodName");
+        var members = new Dictionary<string, object?> { ["faultCode"] = fault.Code, ["faultString"] = fault.Message };
+        return Write(new XElement("methodResponse", new XElement("fault", WriteValue(members))));
     }
 
-    public static string Call(string method) =>
-        Text(new XElement("methodCall", new XElement("methodName", method), new XElement("params")));
+    /// <exception cref="XmlException">The body is not an XML-RPC call.</exception>
+    public static XmlRpcCall ReadCall(byte[] body)
+    {
+        var call = Read(body, "methodCall");
+        return new XmlRpcCall(Child(call, "methodName").Value, ReadParameters(call));
+    }
 
-    public static string Answer(XElement value) =>
-        Text(new XElement("methodResponse", new XElement("params", new XElement("param", Value(value)))));
+    /// <exception cref="XmlException">The body is not an XML-RPC response.</exception>
+    /// <exception cref="XmlRpcFaultException">The response is a fault.</exception>
+    public static object? ReadResponse(byte[] body)
+    {
+        var response = Read(body, "methodResponse");
+        if (response.Element("fault") is not { } fault)
+        {
+            return ReadParameters(response).FirstOrDefault();
+        }
 
-    public static string Fault(string text) =>
-        Text(
-            new XElement(
-                "methodResponse",
-                new XElement("fault", Value(Struct([("faultCode", Int(1)), ("faultString", String(text))])))
-            )
+        var members = ReadValue(Child(fault, "value")) as Dictionary<string, object?> ?? [];
+        throw new XmlRpcFaultException(
+            $"{members.GetValueOrDefault("faultString")}",
+            members.GetValueOrDefault("faultCode") as long? ?? XmlRpcFaultException.GeneralCode
         );
+    }
 
-    public static XElement Int(long number) => new("int", number);
+    private static byte[] Write(XElement root)
+    {
+        // .NET writes a space in an empty element, and the published protocol has none. Text cannot contain '<'.
+        var text = root.ToString(SaveOptions.DisableFormatting).Replace("<nil />", "<nil/>", StringComparison.Ordinal);
+        return Encoding.UTF8.GetBytes($"<?xml version='1.0'?>{text}");
+    }
 
-    public static XElement String(string text) => new("string", text);
+    private static XElement WriteParameters(IEnumerable<object?> parameters) =>
+        new("params", parameters.Select(parameter => new XElement("param", WriteValue(parameter))));
 
-    public static XElement Array(params IEnumerable<XElement> values) =>
-        new("array", new XElement("data", values.Select(Value)));
-
-    public static XElement Struct(IEnumerable<(string Name, XElement Value)> members) =>
+    private static XElement WriteValue(object? value) =>
         new(
-            "struct",
-            members.Select(member => new XElement("member", new XElement("name", member.Name), Value(member.Value)))
+            "value",
+            value switch
+            {
+                null => new XElement("nil"),
+                int or long and >= int.MinValue and <= int.MaxValue => new XElement("int", value),
+                long => new XElement("i8", value),
+                string => new XElement("string", value),
+                Dictionary<string, object?> members => new XElement("struct", members.Select(WriteMember)),
+                IEnumerable items => new XElement(
+                    "array",
+                    new XElement("data", items.Cast<object?>().Select(WriteValue))
+                ),
+                _ => throw new ArgumentException($"XML-RPC has no type for {value.GetType()}.", nameof(value)),
+            }
         );
 
-    /// <summary>The number of an answer; null for a fault and for everything else.</summary>
-    public static long? ReadInt(string answer) =>
-        XDocument.Parse(answer).Root?.Element("params")?.Element("param")?.Element("value")?.Element("int") is { } value
-        && long.TryParse(value.Value, out var number)
+    private static XElement WriteMember(KeyValuePair<string, object?> member) =>
+        new("member", new XElement("name", member.Key), WriteValue(member.Value));
+
+    private static XElement Read(byte[] body, string rootName)
+    {
+        // The depth is checked first, because building a deep tree takes quadratic time. The reader rejects DTDs.
+        using (var scanner = XmlReader.Create(new MemoryStream(body)))
+        {
+            while (scanner.Read())
+            {
+                if (scanner.Depth > MaxDepth)
+                {
+                    throw new XmlException($"Elements are nested more than {MaxDepth} deep.");
+                }
+            }
+        }
+
+        using var reader = XmlReader.Create(new MemoryStream(body));
+        var root = XElement.Load(reader);
+        return root.Name == rootName ? root : throw new XmlException($"The root element must be {rootName}.");
+    }
+
+    private static List<object?> ReadParameters(XElement parent) =>
+        [.. parent.Elements("params").Elements("param").Select(parameter => ReadValue(Child(parameter, "value")))];
+
+    private static object? ReadValue(XElement value)
+    {
+        if (value.Elements().FirstOrDefault() is not { } typed)
+        {
+            return value.Value;
+        }
+
+        return typed.Name.LocalName switch
+        {
+            "nil" => null,
+            "int" or "i4" or "i8" => ReadInteger(typed.Value),
+            "array" => Child(typed, "data").Elements("value").Select(ReadValue).ToList(),
+            "struct" => ReadStruct(typed),
+            _ => typed.Value,
+        };
+    }
+
+    private static long ReadInteger(string text) =>
+        long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var number)
             ? number
-            : null;
+            : throw new XmlException("An integer is malformed or too large.");
 
-    private static XElement Value(XElement content) => new("value", content);
+    private static Dictionary<string, object?> ReadStruct(XElement element)
+    {
+        Dictionary<string, object?> members = [];
+        foreach (var member in element.Elements("member"))
+        {
+            members[Child(member, "name").Value] = ReadValue(Child(member, "value"));
+        }
 
-    private static string Text(XElement root) => $"<?xml version='1.0'?>{root.ToString(SaveOptions.DisableFormatting)}";
+        return members;
+    }
+
+    private static XElement Child(XElement parent, string name) =>
+        parent.Element(name) ?? throw new XmlException($"The element {parent.Name.LocalName} must contain {name}.");
 }

@@ -1,36 +1,34 @@
 using System.Net;
-using System.Text;
 using System.Xml;
-using System.Xml.Linq;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Ordo.Client;
 using Ordo.Hosting;
 
 namespace Ordo.Classics.Primary;
 
-/// <summary>A port with one method of XML-RPC, which answers as the server in Python's standard library does.</summary>
-internal sealed class XmlRpcPort(string method, Func<Task<XElement>> call)
+/// <summary>A port that serves XML-RPC in the same way as the server in Python's standard library.</summary>
+internal static class XmlRpcPort
 {
-    private const int MaxBody = 64 * 1024;
+    /// <summary>Returns the result of a call, or throws an <see cref="XmlRpcFaultException"/>.</summary>
+    public delegate Task<object?> Handler(XmlRpcCall call, CancellationToken cancellation);
 
-    /// <exception cref="PortException">The port is taken, or is none of this machine.</exception>
+    /// <exception cref="PortException">The port is taken, or the address does not belong to this machine.</exception>
     public static async Task<ServerPorts> ListenAsync(
         IPEndPoint address,
-        string method,
-        Func<Task<XElement>> call,
-        CancellationToken cancellation
+        Handler handler,
+        CancellationToken cancellation,
+        int maxBodyBytes = 64 * 1024
     )
     {
         var port = new ServerPorts();
-        port.Limit(limits => limits.MaxRequestBodySize = MaxBody);
+        port.Limit(limits => limits.MaxRequestBodySize = maxBodyBytes);
         port.ListenWeb(address);
-        port.Map(app => app.Run(new XmlRpcPort(method, call).ServeAsync));
+        port.Map(app => app.Run(context => ServeAsync(context, handler, port.Stopping)));
         await port.StartAsync(cancellation);
         return port;
     }
 
-    private async Task ServeAsync(HttpContext context)
+    private static async Task ServeAsync(HttpContext context, Handler handler, CancellationToken stopping)
     {
         if (!HttpMethods.IsPost(context.Request.Method))
         {
@@ -38,28 +36,41 @@ internal sealed class XmlRpcPort(string method, Func<Task<XElement>> call)
             return;
         }
 
-        var answer = Encoding.UTF8.GetBytes(await AnswerAsync(context.Request.Body, context.RequestAborted));
-        context.Response.ContentType = XmlRpc.ContentType;
-        context.Response.ContentLength = answer.Length;
-        await context.Response.Body.WriteAsync(answer, context.RequestAborted);
+        using var canceled = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
+        try
+        {
+            using var body = new MemoryStream();
+            await context.Request.Body.CopyToAsync(body, canceled.Token);
+            var response = await CallAsync(body.ToArray(), handler, canceled.Token);
+            context.Response.ContentType = XmlRpc.ContentType;
+            context.Response.ContentLength = response.Length;
+            await context.Response.Body.WriteAsync(response, canceled.Token);
+        }
+        catch (BadHttpRequestException error)
+        {
+            context.Response.StatusCode = error.StatusCode;
+        }
+        catch (Exception error) when (error is OperationCanceledException or IOException)
+        {
+            context.Abort(); // The caller has gone, or the server is stopping.
+        }
     }
 
-    private async Task<string> AnswerAsync(Stream body, CancellationToken cancellation)
+    private static async Task<byte[]> CallAsync(byte[] body, Handler handler, CancellationToken cancellation)
     {
         try
         {
-            var asked = await XmlRpc.ReadCallAsync(body, cancellation);
-            return asked == method
-                ? XmlRpc.Answer(await call())
-                : XmlRpc.Fault($"<class 'Exception'>:method \"{asked}\" is not supported");
+            return XmlRpc.WriteResponse(await handler(XmlRpc.ReadCall(body), cancellation));
         }
-        catch (XmlException)
+        catch (XmlException error)
         {
-            return XmlRpc.Fault("The body is no call of XML-RPC.");
+            // The parser quotes the offending character, which may be one that XML cannot carry.
+            var reason = string.Concat(error.Message.Where(XmlConvert.IsXmlChar));
+            return XmlRpc.WriteFault(new XmlRpcFaultException($"The body is not a valid XML-RPC call. {reason}"));
         }
-        catch (OrdoException failure)
+        catch (XmlRpcFaultException fault)
         {
-            return XmlRpc.Fault(failure.Message);
+            return XmlRpc.WriteFault(fault);
         }
     }
 }

@@ -1,225 +1,236 @@
-using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
+using Ordo.Classics.Primary;
+using static Ordo.Classics.Tests.Primary.PrimaryCluster;
 
 namespace Ordo.Classics.Tests.Primary;
 
-/// <summary>The checks of specs/s02 §9, by clients that share nothing with Ordo.</summary>
+/// <summary>The published behavior, checked on real processes with foreign clients and servers.</summary>
 [Tier(TestTier.Integration)]
-public sealed class PrimaryTests : IDisposable
+public sealed class PrimaryTests : IAsyncDisposable
 {
-    private readonly TemporaryFolder _folder = new();
+    private const string Page = "systems/Ordo.Classics/docs/PRIMARY.md";
 
-    // The ports for clients lie 1000 above those on which the servers reach each other.
-    private readonly int _client = FreePorts.RangeWithTwins(4, distance: 1000);
+    private readonly PrimaryCluster _cluster = new();
 
-    [Fact]
-    public async Task Two_hundred_concurrent_calls_over_three_servers_get_each_id_once_and_every_server_ends_with_the_last()
-    {
-        await using var servers = await StartAsync();
-        var answers = await AskAsync(calls: 10, [.. Enumerable.Range(0, 20).Select(client => _client + (client % 3))]);
-        Assert.Equal(Enumerable.Range(1, 200), answers.Select(answer => answer.Id).Order());
-
-        foreach (var server in Enumerable.Range(1, 3))
-        {
-            await servers.LineAsync(line =>
-                line.EndsWith($"Updated id from 199 to 200 on server {server}", StringComparison.Ordinal)
-            );
-            Assert.Equal(
-                Enumerable.Range(1, 200).Select(id => $"Updated id from {id - 1} to {id} on server {server}"),
-                servers
-                    .Output.Select(MessageOf)
-                    .Where(line =>
-                        line.StartsWith("Updated", StringComparison.Ordinal)
-                        && line.EndsWith($" on server {server}", StringComparison.Ordinal)
-                    )
-            );
-        }
-    }
-
-    [Fact]
-    public async Task One_connection_sees_increasing_ids_also_after_all_servers_were_killed()
-    {
-        await using (await StartAsync())
-        {
-            Assert.Equal([1, 2, 3], (await AskAsync(3, _client + 1)).Select(answer => answer.Id));
-        }
-
-        await using var again = await StartAsync();
-        Assert.Equal([4, 5, 6], (await AskAsync(3, _client)).Select(answer => answer.Id));
-        var client = await RunningProgram.RunOrdoAsync(
-            _folder.Path,
-            "classic",
-            "primary",
-            "client",
-            "127.0.0.1",
-            $"{_client + 2}"
-        );
-        Assert.Equal(["Current ID is : 7 "], client.Succeeded());
-    }
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     [Tier(TestTier.Default)]
-    public async Task Each_server_gives_the_command_line_client_the_next_id()
+    public async Task The_sample_session_prints_what_the_page_shows()
     {
-        await using var servers = await StartAsync();
-        for (var server = 0; server < 3; server++)
+        var commands = Guide.Commands(Page);
+        var start = Assert.Single(commands, command => command.IsServer).Line;
+        var controller = _cluster.Track(
+            RunningProgram.Shell(_cluster.Folder.Path, $"exec {start} --failure-timeout 60")
+        );
+        await WaitForAsync(controller, "Primary server got details of all other servers");
+
+        var page = File.ReadAllText(Repository.PathOf(Page));
+        foreach (var (index, (line, _)) in commands.Where(command => !command.IsServer).Index())
         {
-            var client = await RunningProgram.RunOrdoAsync(
-                _folder.Path,
-                "classic",
-                "primary",
-                "client",
-                "127.0.0.1",
-                $"{_client + server}"
-            );
-            Assert.Equal([$"Current ID is : {server + 1} "], client.Succeeded());
+            await using var client = RunningProgram.Shell(_cluster.Folder.Path, ReplacePorts(line, toPage: false));
+            Assert.Equal([$"Current ID is : {index + 1} "], (await client.FinishedAsync()).Succeeded());
         }
-    }
 
-    [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public async Task Any_server_can_be_killed_under_load_and_started_again(int killed)
-    {
-        await using var servers = await StartAsync("--processes");
-        var clients = AskAsync(
-            calls: 100,
-            [.. Enumerable.Range(0, 6).Select(client => _client + (client % 2 == 0 ? killed % 3 : (killed + 1) % 3))]
+        // The servers print concurrently, so the order of their lines varies.
+        var shown = page.Split('\n').Where(line => line.Contains("[INFO ]", StringComparison.Ordinal)).ToList();
+        await Until.TrueAsync("all lines of the page are printed", () => controller.Output.Count >= shown.Count);
+        Assert.Equal(
+            shown.Select(line => line.Split("[INFO ] ")[1]).Order(),
+            MessagesOf(controller).Select(line => ReplacePorts(line, toPage: true)).Order()
         );
-        await servers.LineAsync(line => line.Contains(" to 50 on server", StringComparison.Ordinal));
-        Signals.KillProcess(
-            Signals
-                .DescendantsOf(servers.Id)
-                .Single(child =>
-                    Signals.CommandOf(child).Contains($" primary server {killed} ", StringComparison.Ordinal)
-                )
+        Assert.Matches(@"^\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\] \[INFO \] Starting 3 servers$", controller.Output[1]);
+        await Until.TrueAsync("log.txt has the same lines", () =>
+            File.ReadAllLines(_cluster.Folder["log.txt"]).SequenceEqual(controller.Output)
         );
-        var again = await servers.ErrorAsync(line => line.Contains("this starts it again", StringComparison.Ordinal));
-        var ids = (await clients).Select(answer => answer.Id).Where(id => id > 0).ToList();
-        Assert.Equal(ids.Count, ids.Distinct().Count());
-        Assert.InRange(ids.Count, 594, 600); // At most one failed call for each client (specs/s02 §8).
-
-        await using var returned = RunningProgram.Shell(
-            _folder.Path,
-            "exec " + again[(again.IndexOf("again: ", StringComparison.Ordinal) + "again: ".Length)..]
-        );
-        await returned.LineAsync(line => line.EndsWith($"Server {killed} is READY", StringComparison.Ordinal));
-        Assert.True((await AskAsync(1, _client + killed - 1)).Single().Id > ids.Max());
     }
 
     [Fact]
-    public async Task The_lines_of_the_start_are_on_the_console_and_in_the_log_file()
+    public async Task The_three_published_sessions_get_the_published_ids()
     {
-        await using var servers = await StartAsync();
-        string[] first =
-        [
-            $"Controller Node started on 127.0.0.1:{_client + 3}",
-            "Starting 3 servers",
-            "Server 1 is the primary server",
-        ];
-        string[] ofTheServers =
-        [
-            "Primary server got details of all other servers",
-            .. Enumerable
-                .Range(1, 3)
-                .Select(server => $"SERVER {server} CAN HANDLE CLIENT REQUESTS ON 127.0.0.1:{_client + server - 1}"),
-            "Primary Server created an connection to server 2",
-            "Primary Server created an connection to server 3",
-            .. Enumerable.Range(1, 3).Select(server => $"Server {server} is READY"),
-        ];
-        Assert.Equal(first, servers.Output.Take(3).Select(MessageOf));
-        Assert.Equal(ofTheServers.Order(), servers.Output.Skip(3).Select(MessageOf).Order()); // Each starts by itself.
-        await Until.TrueAsync("the log file has them, too", () =>
-            File.ReadAllLines(_folder["log.txt"]).SequenceEqual(servers.Output)
-        );
-        Assert.Matches(@"^\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\] \[INFO \] Starting", servers.Output[1]);
+        await _cluster.StartAsync(LongTimeout);
+        Assert.Equal([1, 2, 3], await _cluster.RunPythonClientsAsync(calls: 1, 1, 2, 3));
+        Assert.Equal([4, 5, 6, 7, 8, 9], await _cluster.RunPythonClientsAsync(calls: 6, 2));
+        Assert.Equal([10, 11, 12, 13], await _cluster.RunPythonClientsAsync(calls: 1, 2, 2, 2, 2));
     }
 
     [Theory]
-    [InlineData(
-        0,
-        "POST",
-        "<methodCall><methodName>get_id</methodName></methodCall>",
-        200,
-        "<?xml version='1.0'?><methodResponse><params><param><value><int>1</int></value></param></params></methodResponse>"
-    )]
-    [InlineData(
-        0,
-        "POST",
-        "<methodCall><methodName>put</methodName></methodCall>",
-        200,
-        "&lt;class 'Exception'&gt;:method \"put\" is not supported"
-    )]
-    [InlineData(0, "POST", "no XML", 200, "faultString")]
-    [InlineData(0, "GET", null, 501, "")]
-    [InlineData(
-        3,
-        "POST",
-        "<methodCall><methodName>get_all_server_details</methodName></methodCall>",
-        200,
-        "<member><name>3</name><value><array><data><value><string>127.0.0.1</string></value>"
-    )]
-    public async Task Calls_are_answered_as_published(
-        int server,
-        string method,
-        string? body,
-        int status,
-        string answer
-    )
+    [InlineData("primary")]
+    [InlineData("multicast")]
+    public async Task Two_hundred_concurrent_calls_get_exactly_the_ids_1_to_200(string protocol)
     {
-        await using var servers = await StartAsync();
-        using var client = new HttpClient();
-        using var request = new HttpRequestMessage(new HttpMethod(method), $"http://127.0.0.1:{_client + server}/");
-        request.Content = body is null ? null : new StringContent(body, Encoding.UTF8, "text/xml");
-        using var response = await client.SendAsync(request, TestContext.Current.CancellationToken);
-        Assert.Equal((HttpStatusCode)status, response.StatusCode);
-        Assert.Contains(
-            answer,
-            await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken),
-            StringComparison.Ordinal
-        );
-    }
+        var controller = await _cluster.StartAsync(["--protocol", protocol, "--processes", .. LongTimeout]);
+        var servers = Enumerable.Range(0, 50).Select(client => (client % 3) + 1).ToArray();
+        var expected = Enumerable.Range(1, 200).Select(id => (long)id).ToList();
+        Assert.Equal(expected, await _cluster.RunPythonClientsAsync(calls: 4, servers));
 
-    public void Dispose() => _folder.Dispose();
-
-    /// <summary>What stands behind time and level.</summary>
-    private static string MessageOf(string line) =>
-        line[(line.IndexOf("] [", StringComparison.Ordinal) + "] [INFO ] ".Length)..];
-
-    private async Task<RunningProgram> StartAsync(params string[] options)
-    {
-        File.WriteAllText(
-            _folder["config.json"],
-            $$"""{"MASTER_ADDRESS":"127.0.0.1","MASTER_PORT":{{_client + 3}},"NO_OF_SERVERS":3,"PORT_START_RANGE":{{_client - 1000}}}"""
-        );
-        var servers = RunningProgram.Ordo(_folder.Path, ["classic", "primary", .. options]);
-        foreach (var server in Enumerable.Range(1, 3))
+        for (var server = 1; server <= 3; server++)
         {
-            await servers.LineAsync(line => line.EndsWith($"Server {server} is READY", StringComparison.Ordinal));
+            var suffix = $" on server {server}";
+            await WaitForAsync(controller, $"Updated id from 199 to 200{suffix}");
+            Assert.Equal(
+                expected.Select(id => $"Updated id from {id - 1} to {id}{suffix}"),
+                MessagesOf(controller).Where(line => line.EndsWith(suffix, StringComparison.Ordinal))
+            );
         }
 
-        return servers;
+        Assert.Equal(0, await controller.StopAsync());
     }
 
-    private static async Task<IReadOnlyList<(int Port, int Id)>> AskAsync(int calls, params int[] ports)
+    [Fact]
+    public async Task Foreign_backups_receive_update_id_and_the_requesting_one_is_last()
     {
-        await using var clients = Python.Start(
-            "Primary/xmlrpc_clients.py",
-            [],
-            [$"{calls}", .. ports.Select(port => $"{port}")]
+        var backups = await _cluster.StartForeignServersAsync(2, 3);
+        await _cluster.StartServersAsync([1], LongTimeout);
+        Assert.Equal(1, await _cluster.GetIdAsync(server: 2));
+        Assert.Equal(2, await _cluster.GetIdAsync(server: 3));
+        await WaitForAsync(backups, "3 update_id('2', '3')");
+        Assert.Equal(
+            ["3 update_id('1', '2')", "2 update_id('1', '2')", "2 update_id('2', '3')", "3 update_id('2', '3')"],
+            backups.Output.Skip(1)
         );
-        Assert.Equal(0, await clients.ExitAsync());
-        return
+    }
+
+    [Fact]
+    public async Task A_foreign_backup_works_beside_our_primary_and_our_backup()
+    {
+        var foreign = await _cluster.StartForeignServersAsync(2);
+        await _cluster.StartServersAsync([1, 3], LongTimeout);
+        var ids = await _cluster.RunPythonClientsAsync(calls: 10, 1, 2, 3, 3);
+        Assert.Equal(Enumerable.Range(1, 40).Select(id => (long)id), ids);
+        await foreign.LineAsync(line => line.StartsWith("2 update_id('40'", StringComparison.Ordinal));
+        Assert.Equal(ids.Select(id => $"{id}"), foreign.Output.Skip(1).Select(line => line.Split('\'')[1]));
+    }
+
+    [Fact]
+    public async Task Our_backups_work_beside_a_foreign_primary()
+    {
+        var primary = await _cluster.StartForeignServersAsync(1);
+        var backups = await _cluster.StartServersAsync([2, 3], LongTimeout);
+        Assert.Equal([1, 2, 3, 4, 5, 6], await _cluster.RunPythonClientsAsync(calls: 2, 2, 2, 3));
+        await WaitForAsync(primary, "1 insert_into_queue(3)");
+        await WaitForAsync(backups[2], "Updated id from 5 to 6 on server 2");
+        await WaitForAsync(backups[3], "Updated id from 5 to 6 on server 3");
+    }
+
+    [Fact]
+    public async Task Responses_have_the_published_format()
+    {
+        await _cluster.StartAsync(LongTimeout);
+        var port = _cluster.ClientPort(1);
+        Assert.Equal(
+            (
+                HttpStatusCode.OK,
+                "<?xml version='1.0'?><methodResponse><params><param><value><int>1</int></value></param></params>"
+                    + "</methodResponse>"
+            ),
+            await SendAsync(port, "<methodCall><methodName>get_id</methodName></methodCall>")
+        );
+        Assert.Equal(HttpStatusCode.NotImplemented, (await SendAsync(port, body: null)).Status);
+        var fault = await Assert.ThrowsAsync<XmlRpcFaultException>(() => CallAsync(port, "put"));
+        Assert.Equal((1, "<class 'Exception'>:method \"put\" is not supported"), (fault.Code, fault.Message));
+
+        var details =
+            (Dictionary<string, object?>)(await CallAsync(_cluster.ControllerPort, "get_all_server_details"))!;
+        Assert.Equal(["1", "2", "3"], details.Keys);
+        Assert.Equal(["127.0.0.1", (long)_cluster.InternalPort(3)], (List<object?>)details["3"]!);
+
+        var (_, response) = await SendAsync(
+            _cluster.InternalPort(1),
+            "<methodCall><methodName>insert_into_queue</methodName><params><param><value><i4>2</i4></value></param>"
+                + "</params></methodCall>"
+        );
+        Assert.Contains("<value><nil/></value>", response, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Garbage_silence_and_absurd_values_affect_only_their_own_connection()
+    {
+        var controller = await _cluster.StartAsync(LongTimeout);
+        var deep = string.Concat(Enumerable.Repeat("<a>", 20_000));
+        var silentClients = new List<TcpClient>();
+        foreach (var port in (int[])[_cluster.ControllerPort, _cluster.ClientPort(1), _cluster.InternalPort(1)])
+        {
+            silentClients.AddRange(Enumerable.Range(0, 100).Select(_ => new TcpClient("127.0.0.1", port)));
+            await silentClients[^1].Client.SendAsync("\0\u0001 no HTTP\r\n\r\n"u8.ToArray());
+            foreach (var body in (string[])["", "no XML", "<methodCall>\u0001", "<!DOCTYPE a []><a/>", deep])
+            {
+                Assert.Contains("faultString", (await SendAsync(port, body)).Body, StringComparison.Ordinal);
+            }
+
+            var call = "<methodCall><methodName>get_id</methodName></methodCall>";
+            Assert.Equal(HttpStatusCode.Forbidden, (await SendAsync(port, call, "https://example.com")).Status);
+        }
+
+        XmlRpcCall[] absurdCalls =
         [
-            .. clients
-                .Output.Select(line => line.Split(' '))
-                .Select(words =>
-                    (
-                        int.Parse(words[0], CultureInfo.InvariantCulture),
-                        int.Parse(words[1], CultureInfo.InvariantCulture)
-                    )
-                ),
+            new("update_id", ["999", "2"]),
+            new("insert_into_queue", [99]),
+            new("insert_into_queue", []),
+            new("ordo.prepare", [1, 3, long.MaxValue]),
+            new("ordo.prepare", [1, 3, 0]),
+            new("ordo.prepare", [1, 5, 1]),
+            new("ordo.update_id", [1, 3, 1, long.MaxValue, 1, 0]),
+            new("ordo.update_ack", [7, 3, 1, 1, 1]),
+            new("ordo.update_ack", [1, 3, -1, -1, -1]),
+            new("ordo.join", [1, 3, 1, 1, 0]),
+            new("system.multicall", [new[] { "no call" }]),
         ];
+        foreach (var (method, parameters) in absurdCalls)
+        {
+            await Assert.ThrowsAsync<XmlRpcFaultException>(() =>
+                CallAsync(_cluster.InternalPort(2), method, [.. parameters])
+            );
+        }
+
+        Assert.Equal([1, 2, 3], await _cluster.RunPythonClientsAsync(calls: 1, 1, 2, 3));
+        Assert.Empty(controller.Errors);
+        silentClients.ForEach(client => client.Dispose());
+    }
+
+    /// <summary>Sends a POST request, or a GET request if there is no body.</summary>
+    private static async Task<(HttpStatusCode Status, string Body)> SendAsync(
+        int port,
+        string? body,
+        string? origin = null
+    )
+    {
+        using var client = new HttpClient();
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://127.0.0.1:{port}/");
+        if (body is not null)
+        {
+            request.Method = HttpMethod.Post;
+            request.Content = new StringContent(body, Encoding.UTF8, "text/xml");
+        }
+
+        if (origin is not null)
+        {
+            request.Headers.Add("Origin", origin);
+        }
+
+        using var response = await client.SendAsync(request, TestContext.Current.CancellationToken);
+        return (response.StatusCode, await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken));
+    }
+
+    /// <summary>Translates between the default ports on the page and the free ports of this test.</summary>
+    private string ReplacePorts(string line, bool toPage)
+    {
+        (int Page, int Test)[] ports =
+        [
+            (3896, _cluster.ControllerPort),
+            .. Enumerable.Range(1, 3).Select(server => (6484 + server, _cluster.ClientPort(server))),
+        ];
+        foreach (var (page, test) in ports)
+        {
+            var (from, to) = toPage ? ($"{test}", $"{page}") : ($"{page}", $"{test}");
+            if (line.EndsWith(from, StringComparison.Ordinal))
+            {
+                return line[..^from.Length] + to;
+            }
+        }
+
+        return line;
     }
 }

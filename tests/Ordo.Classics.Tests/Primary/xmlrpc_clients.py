@@ -1,28 +1,20 @@
-"""Clients of servers that give ids over XML-RPC (specs/s02, section 4), from Python's standard library.
+"""Concurrent clients that call get_id with Python's standard library.
 
-Prints "PORT ID" for each answer, as they come; 0 for a fault. Arguments: calls for each client, then a port for each client; all call at once.
+Arguments: the number of calls for each client, then one port for each client.
+Prints one line for each client, with its IDs in the order in which it received them.
 """
 import sys
-import threading
 import xmlrpc.client
+from concurrent.futures import ThreadPoolExecutor
 
-calls, ports = int(sys.argv[1]), [int(port) for port in sys.argv[2:]]
-lock = threading.Lock()
+calls, ports = int(sys.argv[1]), sys.argv[2:]
 
 
-def ask(port):
+def run_client(port):
     server = xmlrpc.client.ServerProxy(f"http://127.0.0.1:{port}")
-    for _ in range(calls):
-        try:
-            answer = server.get_id()
-        except xmlrpc.client.Fault:
-            answer = 0
-        with lock:
-            print(port, answer)
+    return [server.get_id() for _ in range(calls)]
 
 
-threads = [threading.Thread(target=ask, args=(port,)) for port in ports]
-for thread in threads:
-    thread.start()
-for thread in threads:
-    thread.join()
+with ThreadPoolExecutor(len(ports)) as pool:
+    for ids in pool.map(run_client, ports):
+        print(*ids)

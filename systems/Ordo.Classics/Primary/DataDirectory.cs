@@ -1,0 +1,124 @@
+using System.Globalization;
+using Ordo.Classics.Hosting;
+using Ordo.Classics.Machine.Primary;
+using Ordo.CommandLine;
+
+namespace Ordo.Classics.Primary;
+
+/// <summary>The data directory of a cluster. It has a subdirectory with a journal for each server.</summary>
+internal sealed class DataDirectory(string path)
+{
+    private const string ServerPrefix = "server-";
+
+    /// <summary>The earlier version ran an Ordo member in each subdirectory, and a member has this file.</summary>
+    private const string MemberFile = "member";
+
+    /// <summary>Opens the journal of a server that is about to run.</summary>
+    /// <exception cref="CommandException">The directory cannot be used, or has another configuration.</exception>
+    public Journal OpenServer(int number, Protocol protocol, int servers, out ServerState? state)
+    {
+        var journal = Open(number, out state);
+        if (state is { IsNew: false } && (state.Protocol != protocol || state.Servers != servers))
+        {
+            journal.Dispose();
+            throw new CommandException(
+                $"{PathOf(number)} was last used with {state.Servers} servers and --protocol "
+                    + $"{state.Protocol.ToString().ToLowerInvariant()}. To change either, stop all servers and start "
+                    + "them together with 'ordo classic primary'."
+            );
+        }
+
+        return journal;
+    }
+
+    /// <summary>Moves all servers above the highest value and view that any of them has stored.</summary>
+    /// <remarks>
+    /// A majority of five servers need not overlap with a majority of three, and the two protocols keep an ID on
+    /// different servers. The controller therefore does this before every run. It includes the servers that are no
+    /// longer configured, and it holds all directory locks, so no server of an earlier run is still issuing IDs.
+    /// </remarks>
+    /// <exception cref="CommandException">A directory cannot be used, or too many are empty.</exception>
+    public void PrepareRun(Protocol protocol, int servers)
+    {
+        Dictionary<int, Journal> journals = [];
+        Dictionary<int, ServerState> states = [];
+        try
+        {
+            foreach (var number in ExistingServers().Union(Enumerable.Range(1, servers)))
+            {
+                journals[number] = Open(number, out var state);
+                if (state is not null)
+                {
+                    states[number] = state;
+                }
+            }
+
+            if (states.Values.Where(state => !state.IsNew).MaxBy(state => state.View) is not { } latest)
+            {
+                return; // The cluster is new, and its servers initialize themselves.
+            }
+
+            EnsureEnoughCopies(latest.Servers, copies: states.Keys.Count(number => number <= latest.Servers));
+
+            // Every server has the value before any server has the new configuration, so a crash in between is safe.
+            var lastId = states.Values.Max(state => state.LastId);
+            WriteAll(journals.Values, latest with { View = latest.View + 1, LastId = lastId });
+            WriteAll(journals.Values, new ServerState(protocol, servers, latest.View + 2, lastId));
+        }
+        finally
+        {
+            foreach (var journal in journals.Values)
+            {
+                journal.Dispose();
+            }
+        }
+    }
+
+    private static void WriteAll(IEnumerable<Journal> journals, ServerState state)
+    {
+        foreach (var journal in journals)
+        {
+            journal.Write([state.Encode()], replacesRecords: true);
+        }
+    }
+
+    private void EnsureEnoughCopies(int servers, int copies)
+    {
+        var required = NodeSettings.OverlapOf(servers);
+        if (copies < required)
+        {
+            throw new CommandException(
+                $"{path} has the data of only {copies} of the {servers} servers of the last run, but {required} are "
+                    + "needed to know the last ID. Restore the missing directories, or delete all to start from ID 1."
+            );
+        }
+    }
+
+    private IEnumerable<int> ExistingServers() =>
+        Enumerable.Range(1, PrimaryConfig.MaxServers).Where(number => Directory.Exists(PathOf(number)));
+
+    private Journal Open(int number, out ServerState? state)
+    {
+        var directory = PathOf(number);
+        if (File.Exists(Path.Combine(directory, MemberFile)))
+        {
+            throw new CommandException(
+                $"{directory} was written by an earlier version, which kept its IDs in a topic. This version cannot "
+                    + $"read it. To start again from ID 1, delete {path} or choose another directory with --data."
+            );
+        }
+
+        var journal = Journal.Open(directory, out var records);
+        state = ServerState.Decode(records);
+        if (state is null && records.Count > 0)
+        {
+            journal.Dispose();
+            throw new CommandException($"{directory} belongs to another system. Choose another directory with --data.");
+        }
+
+        return journal;
+    }
+
+    private string PathOf(int number) =>
+        Path.Combine(path, ServerPrefix + number.ToString(CultureInfo.InvariantCulture));
+}

@@ -1,0 +1,137 @@
+using System.Collections.Concurrent;
+using Ordo.Classics.Primary;
+using static Ordo.Classics.Tests.Primary.PrimaryCluster;
+
+namespace Ordo.Classics.Tests.Primary;
+
+/// <summary>Kills, pauses and reconfigures real processes.</summary>
+[Tier(TestTier.Integration)]
+public sealed class PrimaryFailureTests : IAsyncDisposable
+{
+    private const int IdsPerPhase = 50;
+
+    private readonly PrimaryCluster _cluster = new();
+    private readonly ConcurrentQueue<long> _ids = [];
+
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    [Theory]
+    [InlineData(1, 2, 3)]
+    [InlineData(3, 1, 2)]
+    public async Task Any_server_can_be_killed_under_load_and_started_again(int killed, int one, int other)
+    {
+        var servers = await _cluster.StartServersAsync([1, 2, 3]);
+        await UnderLoadAsync([one, other, one, other], async () =>
+        {
+            await servers[killed].KillAsync();
+            await WaitForIdsAsync();
+            await _cluster.StartServersAsync([killed]);
+        });
+        Assert.True(await _cluster.GetIdAsync(killed) > _ids.Max());
+    }
+
+    [Fact]
+    public async Task A_paused_primary_is_replaced_and_repeats_no_id_when_it_continues()
+    {
+        var servers = await _cluster.StartServersAsync([1, 2, 3]);
+        await UnderLoadAsync([1, 2, 3], async () =>
+        {
+            Signals.StopProcess(servers[1].Id);
+            await WaitForIdsAsync();
+            Signals.ContinueProcess(servers[1].Id);
+        });
+        Assert.True(await _cluster.GetIdAsync(server: 1) > _ids.Max());
+        Assert.Contains(MessagesOf(servers[2]).Concat(MessagesOf(servers[3])), line =>
+            line.EndsWith("is the primary server", StringComparison.Ordinal)
+        );
+    }
+
+    [Theory]
+    [InlineData("primary")]
+    [InlineData("multicast")]
+    public async Task A_server_that_has_lost_its_directory_catches_up(string protocol)
+    {
+        var servers = await _cluster.StartServersAsync([1, 2, 3], "--protocol", protocol);
+        await _cluster.GetIdAsync(server: 2);
+        var last = await _cluster.GetIdAsync(server: 1);
+        await servers[1].KillAsync();
+        Directory.Delete(_cluster.Folder["ordo-data/primary/server-1"], recursive: true);
+        await _cluster.StartServersAsync([1], "--protocol", protocol);
+        Assert.True(await _cluster.GetIdAsync(server: 1) > last);
+    }
+
+    [Fact]
+    public async Task Multicast_blocks_while_a_server_is_down_and_resumes_after_its_restart()
+    {
+        string[] options = ["--protocol", "multicast", .. LongTimeout];
+        var servers = await _cluster.StartServersAsync([1, 2, 3], options);
+        Assert.Equal(1, await _cluster.GetIdAsync(server: 3));
+        await servers[3].KillAsync();
+        var blocked = _cluster.GetIdAsync(server: 1);
+
+        // Server 1 has multicast the request, failed to reach server 3, and skipped the ID that it had reserved.
+        await WaitForAsync(servers[1], "Updated id from 1 to 2 on server 1");
+        Assert.False(blocked.IsCompleted);
+        await _cluster.StartServersAsync([3], options);
+        Assert.True(await blocked > 2);
+    }
+
+    [Fact]
+    public async Task Ids_continue_after_all_servers_are_killed_and_their_number_or_protocol_changes()
+    {
+        (int Servers, string Protocol)[] runs =
+        [
+            (3, "primary"),
+            (5, "primary"),
+            (1, "primary"),
+            (4, "multicast"),
+            (3, "primary"),
+        ];
+        foreach (var (index, (servers, protocol)) in runs.Index())
+        {
+            _cluster.Configure(servers);
+            var controller = await _cluster.StartAsync(["--protocol", protocol, .. LongTimeout]);
+            Assert.Equal(index + 1, await _cluster.GetIdAsync(servers));
+            await controller.KillAsync();
+        }
+    }
+
+    /// <summary>Runs one client for each given server before, during and after a fault, and checks their IDs.</summary>
+    private async Task UnderLoadAsync(int[] servers, Func<Task> injectFault)
+    {
+        using var stop = new CancellationTokenSource();
+        var clients = Task.WhenAll(servers.Select(server => RunClientAsync(server, stop.Token)));
+        try
+        {
+            await WaitForIdsAsync();
+            await injectFault();
+            await WaitForIdsAsync();
+        }
+        finally
+        {
+            await stop.CancelAsync();
+        }
+
+        await clients;
+        Assert.Distinct(_ids);
+    }
+
+    private async Task RunClientAsync(int server, CancellationToken stop)
+    {
+        using var client = new XmlRpcClient(new Uri($"http://127.0.0.1:{_cluster.ClientPort(server)}"));
+        var previous = 0L;
+        while (!stop.IsCancellationRequested)
+        {
+            var id = (long)(await client.CallAsync(new XmlRpcCall("get_id", []), Until.Limit, CancellationToken.None))!;
+            Assert.True(id > previous, $"Server {server} returned ID {id} after ID {previous}.");
+            previous = id;
+            _ids.Enqueue(id);
+        }
+    }
+
+    private Task WaitForIdsAsync()
+    {
+        var target = _ids.Count + IdsPerPhase;
+        return Until.TrueAsync($"the clients have {target} IDs", () => _ids.Count >= target);
+    }
+}
