@@ -1,5 +1,6 @@
 using Ordo;
 using Ordo.Benchmarks;
+using Ordo.Benchmarks.Primary;
 
 // `ordo` with more verbs: the members under load are this program again, started with `serve`.
 return OrdoProgram.Run(
@@ -10,6 +11,7 @@ return OrdoProgram.Run(
     ("members", Verbs.CreateMembers),
     ("topics", Verbs.CreateTopics),
     ("readers", Verbs.CreateReaders),
+    ("primary", PrimaryBench.Create),
     ("numbers", Verbs.CreateNumbers),
     ("register-memory", Verbs.CreateRegisterMemory),
     ("tcp-ids", Verbs.CreateTcpIds)
