@@ -1,5 +1,6 @@
 using Ordo;
 using Ordo.Benchmarks;
+using Ordo.Benchmarks.Primary;
 
 // `ordo` with more verbs: the members under load are this program again, started with `serve`.
 return OrdoProgram.Run(
@@ -11,6 +12,7 @@ return OrdoProgram.Run(
     ("files-failover", FilesFailoverBench.CreateVerb),
     ("topics", Verbs.CreateTopics),
     ("readers", Verbs.CreateReaders),
+    ("primary", PrimaryBench.Create),
     ("numbers", Verbs.CreateNumbers),
     ("register-memory", Verbs.CreateRegisterMemory),
     ("tcp-ids", Verbs.CreateTcpIds)

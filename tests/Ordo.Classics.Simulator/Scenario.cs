@@ -9,7 +9,12 @@ namespace Ordo.Classics.Simulator;
 internal sealed record Scenario(string Name, Action<ulong, TextWriter?> Run)
 {
     public static IReadOnlyList<Scenario> All { get; } =
-    [new("sequencer", SequencerScenario.Run), new("files", FilesScenario.Run)];
+    [
+        new("sequencer", SequencerScenario.Run),
+        new("primary", PrimaryScenario.RunPrimary),
+        new("multicast", PrimaryScenario.RunMulticast),
+        new("files", FilesScenario.Run),
+    ];
 }
 
 /// <summary>A checker has found a violation.</summary>
