@@ -49,7 +49,7 @@ internal sealed class ClientPort(NodeLoop<Message> loop, Action<string> print, C
             if (await ReadRequestAsync(client.Transport.Input) is { } line)
             {
                 await WriteResponseAsync(client.Transport.Output, await ExecuteAsync(line));
-                await client.LeftAsync();
+                await WaitForCloseAsync(client);
             }
         }
         catch (Exception error) when (error is IOException or OperationCanceledException)
@@ -135,5 +135,22 @@ internal sealed class ClientPort(NodeLoop<Message> loop, Action<string> print, C
         _waiting[client] = response;
         await loop.ReceiveAsync(client, new ClientRequest(command), stop);
         return await response.Task.WaitAsync(stop);
+    }
+
+    /// <summary>Waits briefly for the client to close. Closing with unread data could discard the response.</summary>
+    private static async Task WaitForCloseAsync(ConnectionContext client)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(1));
+        try
+        {
+            while (await client.Transport.Input.ReadAsync(timeout.Token) is { IsCompleted: false } unread)
+            {
+                client.Transport.Input.AdvanceTo(unread.Buffer.End);
+            }
+        }
+        catch (Exception error) when (error is OperationCanceledException or IOException)
+        {
+            // The response has been sent.
+        }
     }
 }
