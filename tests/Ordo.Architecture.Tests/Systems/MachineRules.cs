@@ -9,7 +9,7 @@ namespace Ordo.Architecture.Tests.Systems;
 /// </summary>
 internal static class MachineRules
 {
-    private static readonly string[] PureRooms = ["Ordo.Machine", "Ordo.Ordering"];
+    private static readonly string[] PureRooms = ["Ordo.Machine", "Ordo.Ordering", "Ordo.Systems.Machine"];
 
     /// <summary>
     /// What the types of the namespace <paramref name="machine"/>, and those below it, take that they must not.

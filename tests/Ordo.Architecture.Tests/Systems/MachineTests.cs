@@ -23,6 +23,14 @@ public sealed partial class MachineTests
     }
 
     [Fact]
+    public void The_state_machines_that_systems_share_are_pure()
+    {
+        var assembly = BuiltAssembly.Of("Ordo.Systems");
+        Assert.Contains(assembly.GetTypes(), type => type.Namespace == "Ordo.Systems.Machine");
+        Assert.Empty(MachineRules.Violations(assembly, "Ordo.Systems.Machine"));
+    }
+
+    [Fact]
     public void The_folder_is_the_namespace()
     {
         Assert.Empty(
