@@ -13,7 +13,7 @@ public static class SystemVerb
 
     /// <summary>Builds the verb with one line for each of its own verbs.</summary>
     public static Verb Create() =>
-        new(Name, "Scores and medals of the games, which no crash stops.", $"ordo {Name} up")
+        new(Name, "Run a multi-tier score service for the Olympic games.", $"ordo {Name} up")
         {
             ServerCommands.CreateUp(),
             ServerCommands.CreateDispatcher(),

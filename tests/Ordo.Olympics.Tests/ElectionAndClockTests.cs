@@ -10,7 +10,7 @@ namespace Ordo.Olympics.Tests;
 /// </summary>
 public sealed class ElectionAndClockTests
 {
-    private const double Span = 10;
+    private static readonly double Span = new RingSettings().MaxSpread;
 
     [Fact]
     public void The_message_goes_round_once_and_the_least_loaded_leads()
@@ -19,19 +19,28 @@ public sealed class ElectionAndClockTests
         IReadOnlyList<Candidate> message = [];
         foreach (var server in ring)
         {
-            (message, var none) = RingElection.Take(message, server);
+            (message, var none) = RingElection.Receive(message, server);
             Assert.Null(none);
         }
 
         Assert.Equal(ring, message);
-        Assert.Equal(ring[1], RingElection.Take(message, ring[0]).Leader);
+        Assert.Equal(ring[1], RingElection.Receive(message, ring[0]).Leader);
     }
 
     [Fact]
     public void A_clock_that_lies_moves_nobody() => Assert.Equal(1, BerkeleyClocks.Average([0, 1, 2, 1e9], Span));
 
     [Fact]
-    public void One_leads_whoever_dies_at_whatever_message_and_all_have_its_time()
+    public void Reading_a_clock_during_a_round_does_not_disturb_it()
+    {
+        var clock = new GamesClock(new FakeTimeProvider(), offset: 70);
+        Assert.Equal(60, clock.Report(leaderOffset: 10));
+        clock.Report(leaderOffset: 0);
+        Assert.Equal(40, clock.Adjust(average: 30, leaderOffset: 10));
+    }
+
+    [Fact]
+    public void Servers_agree_on_the_leader_and_the_time_despite_crashes()
     {
         foreach (var seed in TestSeed.Range(0, TestRun.Rounds(defaultTier: 500, higherTiers: 2000)))
         {
@@ -62,7 +71,7 @@ public sealed class ElectionAndClockTests
                     .Select(port => new Server(
                         $"a:{port}",
                         _random.Below(5),
-                        new GamesClock(new FakeTimeProvider(), _random.Below((int)Span))
+                        new GamesClock(new FakeTimeProvider(), _random.Below(RingSettings.MaxFrontEndOffset))
                     ))
             );
             _liar = _random.Chance(0.5) ? _servers[_random.Below(count)].Address : "";
@@ -121,7 +130,7 @@ public sealed class ElectionAndClockTests
                     continue;
                 }
 
-                var (next, leader) = RingElection.Take(message, new Candidate(to, server.Load));
+                var (next, leader) = RingElection.Receive(message, new Candidate(to, server.Load));
                 if (leader is null)
                 {
                     Send(server, next);
@@ -129,6 +138,7 @@ public sealed class ElectionAndClockTests
                 }
 
                 Submit(server, new ServerChange.Elect(leader.Id));
+                Submit(server, new ServerChange.Unlock(server.Known.Elections));
             }
         }
 
@@ -138,7 +148,7 @@ public sealed class ElectionAndClockTests
             _messages.Add(
                 (
                     RingElection
-                        .Behind(from.Address, ring)
+                        .Successors(from.Address, ring)
                         .First(next => _servers.Single(server => server.Address == next).IsAlive),
                     message
                 )
@@ -195,7 +205,7 @@ public sealed class ElectionAndClockTests
                 $"seed {_seed}: clocks differ"
             );
             Assert.True(
-                living.All(server => server.Clock.Offset is >= 0 and < Span),
+                living.All(server => server.Clock.Offset is >= 0 and < RingSettings.MaxFrontEndOffset),
                 $"seed {_seed}: a liar has moved the clocks"
             );
         }

@@ -1,24 +1,39 @@
 namespace Ordo.Olympics.Tests;
 
-/// <summary>Whoever speaks the interface of the specification can use the games.</summary>
+/// <summary>Python programs that know only the HTTP protocol use a system of real processes.</summary>
 [Tier(TestTier.Integration)]
-public sealed class ForeignClientTests(ForeignClientTests.WithoutRaffle games)
-    : IClassFixture<ForeignClientTests.WithoutRaffle>
+public sealed class ForeignClientTests
 {
-    [Fact]
-    public async Task A_client_written_from_the_specification_finds_all_as_it_says()
+    [Theory]
+    [InlineData("replicated")]
+    [InlineData("files")]
+    public async Task A_Python_client_passes_every_check(string store)
     {
-        await using var client = Python.Start("games_client.py", [], games.Dispatcher, RunningGames.Secret);
-        var finished = await client.FinishedAsync();
-        Assert.True(finished.ExitCode == 0, string.Join('\n', finished.Errors));
-        Assert.Equal(7, finished.Output.Count);
+        await using var games = new Configured(frontEnds: 3, "--store", store, "--election_period", "1");
+        await RunAsync(games, "games_client.py", checks: 8);
     }
 
-    /// <summary>Nobody draws winners but the client.</summary>
-    public sealed class WithoutRaffle : RunningGames
+    [Fact]
+    public async Task A_foreign_front_end_takes_part_in_the_multicast_and_cannot_block_it()
     {
-        protected override int Count => 3;
+        await using var games = new Configured(frontEnds: 2);
+        await RunAsync(games, "foreign_front_end.py", checks: 5);
+    }
 
-        protected override IReadOnlyList<string> Options => ["--is_raffle", "False"];
+    private static async Task RunAsync(RunningGames games, string script, int checks)
+    {
+        await games.InitializeAsync();
+        await using var client = Python.Start(script, [], games.Dispatcher, RunningGames.Secret);
+        var finished = await client.FinishedAsync();
+        Assert.True(finished.ExitCode == 0, string.Join('\n', finished.Errors));
+        Assert.Equal(checks, finished.Output.Count);
+    }
+
+    /// <summary>The dispatcher draws no winners, so the scripts see every raffle entry.</summary>
+    private sealed class Configured(int frontEnds, params string[] options) : RunningGames
+    {
+        protected override int Count => frontEnds;
+
+        protected override IReadOnlyList<string> Options => ["--is_raffle", "False", .. options];
     }
 }

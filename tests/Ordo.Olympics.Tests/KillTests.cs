@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Ordo.Hosting;
-using Ordo.Olympics.Faces;
 
 namespace Ordo.Olympics.Tests;
 
@@ -10,31 +9,29 @@ namespace Ordo.Olympics.Tests;
 [Tier(TestTier.Integration)]
 public sealed class KillTests(RunningGames games) : IClassFixture<RunningGames>
 {
-    private const int Callers = 4;
-
     [Theory]
     [InlineData("dispatcher")]
     [InlineData("frontend 0")]
     [InlineData("frontend 1")]
     [InlineData("database")]
-    public Task The_games_go_on_without_it_and_it_comes_back(string server) =>
-        CountWhileAsync(() => KillAndStartAsync(server));
+    public Task No_acknowledged_medal_is_lost_when_any_server_is_killed(string server) =>
+        games.CountMedalsWhileAsync(() => games.KillAndStartAsync(server));
 
     [Fact]
-    public Task Twenty_deaths_of_any_servers_lose_nothing()
+    public Task Twenty_random_crashes_lose_no_acknowledged_medal()
     {
         var random = new Random(TestSeed.Get());
-        return CountWhileAsync(async () =>
+        return games.CountMedalsWhileAsync(async () =>
         {
             for (var death = 0; death < 20; death++)
             {
-                await KillAndStartAsync(games.Names[random.Next(games.Names.Count)]);
+                await games.KillAndStartAsync(games.Names[random.Next(games.Names.Count)]);
             }
         });
     }
 
     [Fact]
-    public async Task A_front_end_that_hangs_and_goes_on_takes_part_in_the_order_again()
+    public async Task A_paused_front_end_rejoins_the_multicast()
     {
         Signals.StopProcess(games.ProcessOf("frontend 0"));
         await Until.TrueAsync("the order goes on without it", async () => await IsOrderedAsync(1));
@@ -49,7 +46,7 @@ public sealed class KillTests(RunningGames games) : IClassFixture<RunningGames>
     }
 
     [Fact]
-    public async Task Whoever_listens_to_a_front_end_that_dies_hears_of_scores_from_another()
+    public async Task Another_front_end_takes_over_the_push_clients_of_a_killed_one()
     {
         var heard = new ConcurrentQueue<string>();
         await using var listener = new ServerPorts();
@@ -91,62 +88,4 @@ public sealed class KillTests(RunningGames games) : IClassFixture<RunningGames>
         async Task<long?> CountAsync() =>
             (long?)(await games.AskAsync(games.FrontEnds[frontEnd], "watch/x"))?["picture"]?["orders"]?[0]?["count"];
     }
-
-    private async Task KillAndStartAsync(string server)
-    {
-        await games.KillAsync(server);
-        await games.StartAgainAsync(server);
-        await games.AllListedAsync();
-    }
-
-    /// <summary>Counts medals while something happens, and finds as many on every server.</summary>
-    private async Task CountWhileAsync(Func<Task> happens)
-    {
-        var before = -1;
-        await Until.TrueAsync("the database answers", async () =>
-            (before = await TallyAsync(games.Database, "query_medal_tally_by_team/Gaul")) >= 0
-        );
-        var (sure, unsure) = (0, 0);
-        var happening = happens();
-        await Task.WhenAll(
-            Enumerable
-                .Range(0, Callers)
-                .Select(async _ =>
-                {
-                    await using var cacofonix = new GamesClient(games.Dispatcher, TextWriter.Null);
-                    while (!happening.IsCompleted)
-                    {
-                        var answer = await cacofonix.AskAsync(
-                            mayRepeat: false,
-                            TestContext.Current.CancellationToken,
-                            "incrementMedalTally",
-                            "Gaul",
-                            "Gold",
-                            RunningGames.Secret
-                        );
-                        _ =
-                            $"{answer?["response"]}" == "success"
-                                ? Interlocked.Increment(ref sure)
-                                : Interlocked.Increment(ref unsure);
-                    }
-                })
-        );
-        await happening;
-        Assert.NotEqual(0, sure);
-        var tallies = games
-            .FrontEnds.Select(server => (server, "getMedalTally/Gaul"))
-            .Append((games.Database, "query_medal_tally_by_team/Gaul"));
-        await Until.TrueAsync("every server has the same medals", async () =>
-            (await Task.WhenAll(tallies.Select(server => TallyAsync(server.Item1, server.Item2)))).Distinct().Count()
-            == 1
-        );
-        Assert.InRange(
-            await TallyAsync(games.Database, "query_medal_tally_by_team/Gaul") - before,
-            sure,
-            sure + unsure
-        );
-    }
-
-    private async Task<int> TallyAsync(string server, string request) =>
-        (int?)(await games.AskAsync(server, request))?["medals"]?["Gold"] ?? -1;
 }

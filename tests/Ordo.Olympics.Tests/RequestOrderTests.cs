@@ -1,5 +1,6 @@
 using Ordo.Machine;
 using Ordo.Olympics.Machine;
+using Ordo.Systems.Machine;
 
 namespace Ordo.Olympics.Tests;
 
@@ -9,7 +10,7 @@ namespace Ordo.Olympics.Tests;
 public sealed class RequestOrderTests
 {
     [Fact]
-    public void All_have_the_same_order_whoever_comes_or_dies_at_whatever_message()
+    public void Front_ends_agree_on_the_order_despite_joins_and_crashes()
     {
         foreach (var seed in TestSeed.Range(0, TestRun.Rounds(defaultTier: 500, higherTiers: 2000)))
         {
@@ -31,10 +32,10 @@ public sealed class RequestOrderTests
         public int Applied { get; set; }
 
         /// <summary>What it delivered, by its place in the whole order.</summary>
-        public Dictionary<long, Stamp> Log { get; } = [];
+        public Dictionary<long, LamportTimestamp> Log { get; } = [];
 
         /// <summary>What it took once it was in the group.</summary>
-        public List<Stamp> Taken { get; } = [];
+        public List<LamportTimestamp> Taken { get; } = [];
     }
 
     private sealed class World(ulong seed)
@@ -101,7 +102,7 @@ public sealed class RequestOrderTests
                         );
                     }
 
-                    Take(any, acknowledges: false);
+                    Take(any);
                     break;
                 default:
                     var channels = _channels.Keys.Where(channel => _channels[channel].Count > 0).ToList();
@@ -168,7 +169,7 @@ public sealed class RequestOrderTests
                     joined
                     || _changes
                         .Take(frontEnd.Applied)
-                        .Any(change => change is GroupChange.Join(_, var run, _) && run == frontEnd.Run)
+                        .Any(change => change is GroupChange.Join join && join.Run == frontEnd.Run)
                 )
             )
             {
@@ -177,7 +178,7 @@ public sealed class RequestOrderTests
             }
 
             frontEnd.Order.Follow(frontEnd.Group);
-            Take(frontEnd, acknowledges: true);
+            Take(frontEnd);
         }
 
         private bool Move(long from, long to)
@@ -192,18 +193,13 @@ public sealed class RequestOrderTests
             }
 
             receiver.Order.Receive(from, message.View, message.Message);
-            Take(receiver, _random.Chance(0.5) || _channels.All(other => other.Key.To != to || other.Value.Count == 0));
+            Take(receiver);
             return true;
         }
 
-        private void Take(FrontEnd frontEnd, bool acknowledges)
+        private void Take(FrontEnd frontEnd)
         {
             var order = frontEnd.Order;
-            if (acknowledges)
-            {
-                order.Acknowledge();
-            }
-
             var next = (order.Raffle?.Count ?? 0) - order.Delivered.Count;
             order.Delivered.ForEach(stamp => frontEnd.Log[++next] = stamp);
             order.Delivered.Clear();

@@ -10,14 +10,21 @@ public class RunningGames : IAsyncLifetime
 
     public const int Ports = 240; // For each server one, one 100 above for its member's peers, and one 200 above for clients of that.
 
+    /// <summary>As with the default ports, the database has the highest address and so loses a tied election.</summary>
+    private const int DatabasePort = 30;
+
+    private const int Callers = 4;
+
     private readonly TemporaryFolder _folder = new();
     private readonly Dictionary<string, RunningProgram> _servers = [];
     private readonly Peers _peers = new(seconds: 10);
     private readonly int _first = FreePorts.Range(Ports);
 
+    public string Folder => _folder.Path;
+
     public string Dispatcher => $"127.0.0.1:{_first}";
 
-    public string Database => $"127.0.0.1:{_first + 1}";
+    public string Database => $"127.0.0.1:{_first + DatabasePort}";
 
     public IReadOnlyList<string> FrontEnds =>
         [.. Enumerable.Range(_first + 2, Count).Select(port => $"127.0.0.1:{port}")];
@@ -48,6 +55,57 @@ public class RunningGames : IAsyncLifetime
 
     public int ProcessOf(string name) => _servers[name].Id;
 
+    public IReadOnlyList<string> OutputOf(string name) => _servers[name].Output;
+
+    public async Task KillAndStartAsync(string name)
+    {
+        await KillAsync(name);
+        await StartAgainAsync(name);
+        await AllListedAsync();
+    }
+
+    /// <summary>Adds medals during a fault, and checks that every server then has all acknowledged ones.</summary>
+    public async Task CountMedalsWhileAsync(Func<Task> fault)
+    {
+        var before = -1;
+        await Until.TrueAsync("the database responds", async () => (before = await GoldAsync(Database)) >= 0);
+        var (acknowledged, unknown) = (0, 0);
+        var scenario = RunScenarioAsync();
+        await Task.WhenAll(Enumerable.Range(0, Callers).Select(_ => AddMedalsAsync()));
+        await scenario;
+
+        int[] tallies = [];
+        await Until.TrueAsync("every server has the same tally", async () =>
+        {
+            tallies = await Task.WhenAll(FrontEnds.Append(Database).Select(GoldAsync));
+            return tallies[0] >= 0 && tallies.Distinct().Count() == 1;
+        });
+        Assert.InRange(tallies[0] - before, acknowledged, acknowledged + unknown);
+
+        async Task RunScenarioAsync()
+        {
+            await Until.TrueAsync("a medal is added before the fault", () => Volatile.Read(ref acknowledged) > 0);
+            await fault();
+            var soFar = Volatile.Read(ref acknowledged);
+            await Until.TrueAsync("a medal is added after the fault", () => Volatile.Read(ref acknowledged) > soFar);
+        }
+
+        async Task AddMedalsAsync()
+        {
+            await using var cacofonix = new GamesClient(Dispatcher, TextWriter.Null);
+            string[] request = ["incrementMedalTally", "Gaul", "Gold", Secret];
+            while (!scenario.IsCompleted)
+            {
+                var response = await cacofonix.AskAsync(
+                    mayRepeat: false,
+                    TestContext.Current.CancellationToken,
+                    request
+                );
+                Interlocked.Increment(ref Peers.IsSuccess(response) ? ref acknowledged : ref unknown);
+            }
+        }
+    }
+
     public async Task StartAgainAsync(string name)
     {
         await _servers[name].DisposeAsync();
@@ -71,6 +129,13 @@ public class RunningGames : IAsyncLifetime
         );
     }
 
+    /// <summary>Returns the gold medals of Gaul at a server, or -1 if the request fails.</summary>
+    private async Task<int> GoldAsync(string server)
+    {
+        var request = server == Database ? "query_medal_tally_by_team/Gaul" : "getMedalTally/Gaul";
+        return (int?)(await AskAsync(server, request))?["medals"]?["Gold"] ?? -1;
+    }
+
     private string DescribeServers() =>
         string.Join(
             '\n',
@@ -92,7 +157,7 @@ public class RunningGames : IAsyncLifetime
                 "--disp_port",
                 $"{_first}",
                 "--db_port",
-                $"{_first + 1}",
+                $"{_first + DatabasePort}",
                 "--fes_port",
                 $"{_first + 2}",
                 "--n_servers",

@@ -11,7 +11,7 @@ public sealed class ScoreboardPageTests(Chromium chromium, OneCommand games)
         IClassFixture<OneCommand>
 {
     [Fact]
-    public async Task The_page_goes_on_when_its_own_server_is_killed_from_it()
+    public async Task The_page_switches_to_another_front_end_when_its_own_is_killed()
     {
         var (page, complaints) = await OpenAsync("");
         complaints.MayLoseServer = true;

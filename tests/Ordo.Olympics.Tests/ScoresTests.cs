@@ -41,8 +41,8 @@ public sealed class ScoresTests : IAsyncLifetime
         await File.WriteAllTextAsync(curling, Curling, Cancellation);
         await SetAsync("Luge", 1);
         await File.WriteAllTextAsync(luge, Curling, Cancellation); // Older than what is known.
-        var files = new ScoreFiles(_folder.Path, _board);
-        await files.ReadAsync(Cancellation);
+        var files = new ScoreExport(_folder.Path, _board);
+        await files.ImportAsync(Cancellation);
         Assert.Equal(
             (7, 1),
             (
@@ -51,7 +51,7 @@ public sealed class ScoresTests : IAsyncLifetime
             )
         );
         using var stop = new CancellationTokenSource();
-        var writing = files.WriteAsync(stop.Token);
+        var writing = files.ExportAsync(stop.Token);
         await Until.TrueAsync("the newer score is written", () =>
             File.ReadAllText(luge) == """[{"Gaul":1,"Rome":1},{"Gaul":"5.0","Rome":"5.0"}]"""
         );
@@ -68,7 +68,7 @@ public sealed class ScoresTests : IAsyncLifetime
     {
         await File.WriteAllTextAsync(Path.Combine(_folder.Path, "Luge_score.json"), text, Cancellation);
         var refusal = await Assert.ThrowsAsync<CommandException>(() =>
-            new ScoreFiles(_folder.Path, _board).ReadAsync(Cancellation)
+            new ScoreExport(_folder.Path, _board).ImportAsync(Cancellation)
         );
         Assert.Contains("Luge_score.json", refusal.Message, StringComparison.Ordinal);
     }
@@ -77,13 +77,13 @@ public sealed class ScoresTests : IAsyncLifetime
     public async Task Who_pulls_shows_a_new_score_when_it_looks_again()
     {
         var time = new FakeTimeProvider();
-        var copy = new Copy(_board, TimeSpan.FromSeconds(2), time);
+        var store = new ReplicatedStore(_board, TimeSpan.FromSeconds(2), time);
         await SetAsync("Luge", 1);
-        Assert.Equal(1, copy.Row("Luge")!["Gaul"].Value);
+        Assert.Equal(1, (await store.ReadAsync("Luge"))!["Gaul"].Value);
         await SetAsync("Luge", 2);
-        Assert.Equal(1, copy.Row("Luge")!["Gaul"].Value);
+        Assert.Equal(1, (await store.ReadAsync("Luge"))!["Gaul"].Value);
         time.Advance(TimeSpan.FromSeconds(2));
-        Assert.Equal(2, copy.Row("Luge")!["Gaul"].Value);
+        Assert.Equal(2, (await store.ReadAsync("Luge"))!["Gaul"].Value);
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class ScoresTests : IAsyncLifetime
         var order = new OrderLoop(3, "", group, followsCluster: true);
         using var stop = new CancellationTokenSource();
         var counting = order.CountAsync(stop.Token);
-        Enumerable.Range(0, 250).ToList().ForEach(_ => order.Take());
+        Enumerable.Range(0, 250).ToList().ForEach(_ => order.AddRequest());
         await Until.TrueAsync("two requests may win", () => order.Log.Taken.Entries.Count == 2);
         Assert.Equal(("(100, 3)", "(200, 3)"), (order.Choose(0), order.Choose(0.5)));
         await order.ClearAsync();

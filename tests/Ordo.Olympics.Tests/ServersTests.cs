@@ -108,6 +108,17 @@ public sealed class ServersTests
         Assert.Null(_servers.Apply(new ServerChange.Lock()));
     }
 
+    [Fact]
+    public void A_leader_that_restarts_is_no_longer_the_leader()
+    {
+        Beat(_servers, 1);
+        _servers.Apply(new ServerChange.Elect("a:1"));
+        Beat(_servers, 1);
+        Assert.Equal("a:1", _servers.Leader);
+        Beat(_servers, 1, run: 2);
+        Assert.Null(_servers.Leader);
+    }
+
     private static string? Beat(Servers servers, int port, long run = 1) =>
         servers.Apply(new ServerChange.Beat(new ServerEntry($"a:{port}", Tier.FrontEnd, run, 0)));
 

@@ -12,7 +12,7 @@ using Ordo.Testing;
 namespace Ordo.Olympics.Tests;
 
 /// <summary>
-/// Two front-ends, the database and the dispatcher as their clients see them, over HTTP (specs/s10 §3-6).
+/// Two front-ends, the database and the dispatcher as their clients see them, over HTTP.
 /// </summary>
 public sealed class TierTests : IAsyncLifetime
 {
@@ -158,14 +158,13 @@ public sealed class TierTests : IAsyncLifetime
 
     private static string NewAddress() => $"127.0.0.1:{FreePorts.Tcp()}";
 
-    private Games GamesOf(IReplica<Scoreboard> board) =>
-        new(board, new Copy(board, pullEvery: null, TimeProvider.System), Secret, _time);
+    private Games GamesOf(IScoreStore store) => new(store, Secret, _time);
 
-    private async Task<IReplica<Scoreboard>> JoinAsync(IOrdoClient client)
+    private async Task<ReplicatedStore> JoinAsync(IOrdoClient client)
     {
         var board = await client.Topic("olympics").JoinAsync<Scoreboard>();
         _running.Add(board);
-        return board;
+        return new ReplicatedStore(board, pullEvery: null, TimeProvider.System);
     }
 
     private async Task<Registry> RegisterAsync(IOrdoClient client, string address, Tier tier)

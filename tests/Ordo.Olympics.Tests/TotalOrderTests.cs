@@ -1,5 +1,6 @@
 using Ordo.Machine;
 using Ordo.Olympics.Machine;
+using Ordo.Systems.Machine;
 
 namespace Ordo.Olympics.Tests;
 
@@ -21,8 +22,8 @@ public sealed class TotalOrderTests
         private readonly SeededRandom _random;
         private readonly int _count;
         private readonly List<TotalOrder> _machines = [];
-        private readonly List<List<Stamp>> _orders = [];
-        private readonly List<Stamp> _taken = [];
+        private readonly List<List<LamportTimestamp>> _orders = [];
+        private readonly List<LamportTimestamp> _taken = [];
         private readonly Dictionary<(int From, int To), Queue<OrderMessage?>> _channels = [];
         private readonly HashSet<int> _dead = [];
 
@@ -56,7 +57,7 @@ public sealed class TotalOrderTests
                         _taken.AddRange(
                             Enumerable.Range(0, count).Select(next => stamp with { Time = stamp.Time + next })
                         );
-                        Take(pid, acknowledges: false);
+                        Take(pid);
                         break;
                     case 6 when _dead.Count < _count - 1 && _random.Chance(0.15):
                         Kill(Any(Living));
@@ -103,24 +104,19 @@ public sealed class TotalOrderTests
 
             if (message is null)
             {
-                _machines[to].Lose(from);
+                _machines[to].OnMemberFailed(from);
             }
             else
             {
                 _machines[to].Receive(from, message);
             }
 
-            Take(to, _random.Chance(0.5) || _channels.All(channel => channel.Key.To != to || channel.Value.Count == 0));
+            Take(to);
         }
 
-        private void Take(int pid, bool acknowledges)
+        private void Take(int pid)
         {
             var machine = _machines[pid];
-            if (acknowledges)
-            {
-                machine.Acknowledge();
-            }
-
             _orders[pid].AddRange(machine.Delivered);
             machine.Delivered.Clear();
             foreach (var other in Living.Where(other => other != pid))
@@ -148,7 +144,7 @@ public sealed class TotalOrderTests
             }
 
             Assert.True(
-                _taken.Where(stamp => !_dead.Contains(stamp.Pid)).All(longest.Contains),
+                _taken.Where(stamp => !_dead.Contains(stamp.Sender)).All(longest.Contains),
                 $"seed {_seed}: a request of the living is lost"
             );
         }

@@ -1,4 +1,4 @@
-"""A client of the games written from specs/s10 alone: goes through its section 12, and prints the name of each check that holds.
+"""A client that checks the behavior of a running system over HTTP, and prints the name of each check that passes.
 
 Arguments: the dispatcher's address, and the secret of Cacofonix.
 """
@@ -47,6 +47,9 @@ def requests_are_entered_once():
     entries = lambda server: {ask(server, "chooseRaffleWinner", (part + 0.5) / 40)["winner"] for part in range(40)}
     until(lambda: all(len(entries(server)) == 10 for server in front_ends))
     assert len({frozenset(entries(server)) for server in front_ends}) == 1
+    order = lambda server: ask(server, "watch", "x")["picture"]["orders"][0]
+    until(lambda: all(order(server)["count"] == 1000 for server in front_ends))
+    assert all(order(server) == order(front_ends[0]) for server in front_ends)
     ok(ask(front_ends[0], "clearReqQueue"))
     until(lambda: all(entries(server) == {"No Winner Yet"} for server in front_ends))
 
@@ -77,6 +80,19 @@ def clients_are_spread():
 
     until(round_is_even)
     assert ask(dispatcher, "releaseServer", front_ends[0])["message"] == f"No load on {front_ends[0]}"
+
+
+def the_least_loaded_server_is_elected():
+    def is_elected():
+        servers = [s for s in ask(front_ends[0], "watch", "x")["picture"]["servers"] if s["tier"] != "Dispatcher"]
+        ok(ask(front_ends[0], "newElection"))
+        least_loaded = min(servers, key=lambda server: (server["clients"], server["address"]))
+        return least_loaded["leads"]
+
+    until(is_elected)
+    for server in front_ends:
+        ok(ask(server, "registerClient"))
+        until(is_elected)
 
 
 def clocks_agree():
@@ -125,6 +141,7 @@ for check in [
     increments_are_exact,
     scores_are_those_that_were_set,
     clients_are_spread,
+    the_least_loaded_server_is_elected,
     clocks_agree,
     changes_are_pushed,
     bad_requests_get_a_reason,

@@ -9,7 +9,7 @@ using Ordo.Systems;
 
 namespace Ordo.Olympics.Commands;
 
-/// <summary>The clients in a terminal, with the menus of specs/s10 §10.</summary>
+/// <summary>The terminal clients, with the menus of the original programs.</summary>
 internal static class ClientCommands
 {
     private static readonly TimeSpan PullEvery = TimeSpan.FromSeconds(5);
@@ -22,7 +22,7 @@ internal static class ClientCommands
             "client",
             "Shows scores and medals.",
             "dispatcher",
-            [],
+            delay: null,
             (client, parsed, stop) =>
                 Task.WhenAny(
                         PullAsync(client, parsed, stop),
@@ -62,7 +62,7 @@ internal static class ClientCommands
             "cacofonix",
             "Sets scores, and counts medals.",
             "server",
-            [delay],
+            delay,
             (client, parsed, stop) => ChooseAsync(parsed, stop, ("setScore", async () =>
                     {
                         var game = await AskAsync(parsed, AskEvent, stop);
@@ -94,21 +94,11 @@ internal static class ClientCommands
                             parsed
                         );
                     })),
-            (client, parsed, stop) =>
+            (client, _, stop) =>
                 [
-                    ("setScore", () =>
-                        WaitAsync(
-                            client.AskAsync(true, stop, "setScore", "Luge", "1", "1", GamesOptions.Secret),
-                            parsed.GetValue(delay),
-                            stop
-                        )
-                    ),
+                    ("setScore", () => client.AskAsync(true, stop, "setScore", "Luge", "1", "1", GamesOptions.Secret)),
                     ("incrementMedalTally", () =>
-                        WaitAsync(
-                            client.AskAsync(false, stop, "incrementMedalTally", "Gaul", "Gold", GamesOptions.Secret),
-                            parsed.GetValue(delay),
-                            stop
-                        )
+                        client.AskAsync(false, stop, "incrementMedalTally", "Gaul", "Gold", GamesOptions.Secret)
                     ),
                 ]
         );
@@ -118,7 +108,7 @@ internal static class ClientCommands
         string name,
         string description,
         string dispatcher,
-        Option[] more,
+        Option<TimeSpan?>? delay,
         Func<GamesClient, ParseResult, CancellationToken, Task> run,
         Func<GamesClient, ParseResult, CancellationToken, (string Name, Func<Task<JsonObject?>> Ask)[]> measured
     )
@@ -152,7 +142,11 @@ internal static class ClientCommands
             port,
             requests,
         };
-        more.ToList().ForEach(verb.Add);
+        if (delay is not null)
+        {
+            verb.Add(delay);
+        }
+
         verb.SetServer(
             async (parsed, stop) =>
             {
@@ -166,13 +160,18 @@ internal static class ClientCommands
                     return;
                 }
 
+                var pause = (delay is null ? null : parsed.GetValue(delay)) ?? TimeSpan.Zero;
                 foreach (var (request, ask) in measured(client, parsed, stop))
                 {
-                    var start = Stopwatch.GetTimestamp();
+                    var requestTime = new Stopwatch();
                     var failures = new List<string>();
                     for (var number = 0; number < count; number++)
                     {
-                        if (await ask() is var answer && $"{answer?["response"]}" != "success")
+                        await Task.Delay(pause, stop);
+                        requestTime.Start();
+                        var answer = await ask();
+                        requestTime.Stop();
+                        if (!Peers.IsSuccess(answer))
                         {
                             failures.Add($"{answer?["message"] ?? "no answer came"}");
                         }
@@ -185,7 +184,7 @@ internal static class ClientCommands
 
                     await SayAsync(
                         parsed,
-                        $"Time taken to perform each {request} request: {(Stopwatch.GetElapsedTime(start).TotalSeconds / count).ToString("F6", CultureInfo.InvariantCulture)}"
+                        $"Time taken to perform each {request} request: {(requestTime.Elapsed.TotalSeconds / count).ToString("F6", CultureInfo.InvariantCulture)}"
                     );
                 }
             }
@@ -288,12 +287,6 @@ internal static class ClientCommands
                 : $"{answer["response"]}" == "success" ? "Operation Successful"
                 : $"{answer["message"]}"
         );
-    }
-
-    private static async Task<JsonObject?> WaitAsync(Task<JsonObject?> asked, TimeSpan? delay, CancellationToken stop)
-    {
-        await Task.Delay(delay ?? TimeSpan.Zero, stop);
-        return await asked;
     }
 
     /// <exception cref="EndOfStreamException">The input has ended.</exception>

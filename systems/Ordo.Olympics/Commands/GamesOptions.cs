@@ -1,19 +1,26 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Ordo.CommandLine;
+using Ordo.Olympics.Faces;
 using Ordo.Server.Options;
 using Ordo.Systems;
 
 namespace Ordo.Olympics.Commands;
 
 /// <summary>
-/// The options that all servers of the games share (specs/s10 §2): each process finds the others by them.
+/// The options that all servers share. Every process needs the same values to find the others.
 /// </summary>
 internal sealed class GamesOptions
 {
     public const int MaxServers = 20;
+
+    private const double MinRho = 0.000001;
+    private const double MaxRho = 1000;
+    private const double MinPeriodSeconds = 0.05;
+    private const double MaxPeriodSeconds = 86_400;
 
     private const int ToPeerPort = 100; // From a server's port to the one where the others reach its member of the cluster,
     private const int ToApiPort = 200; // and to the one where servers reach it that have none.
@@ -41,13 +48,40 @@ internal sealed class GamesOptions
         DefaultValueFactory = _ => "lamport",
     };
 
-    public GamesOptions() => _order.AcceptOnlyFromAmong("lamport", "ordo");
+    private readonly Option<string> _store = new("--store")
+    {
+        Description = "Where the scores are stored: replicated on three servers, or in the database server's files.",
+        DefaultValueFactory = _ => "replicated",
+    };
+    private readonly Option<TimeSpan?> _electionPeriod = VerbOptions.Seconds(
+        "--election_period",
+        "How often each server tries to start an election. Default 6.",
+        MinPeriodSeconds,
+        MaxPeriodSeconds
+    );
+    private readonly Option<TimeSpan?> _delta = VerbOptions.Seconds(
+        "--delta",
+        "How far apart synchronized clocks may drift. Default 10.",
+        0.001,
+        3600
+    );
+    private readonly Option<double?> _rho = new("--rho")
+    {
+        Description = "The assumed drift rate. Clocks are synchronized every delta / (2 * rho) seconds. Default 5.",
+        HelpName = "RATE",
+        CustomParser = ParseRho,
+    };
+
+    public GamesOptions()
+    {
+        _order.AcceptOnlyFromAmong("lamport", "ordo");
+        _store.AcceptOnlyFromAmong("replicated", "files");
+    }
 
     public Option<int> Servers { get; } = Port("--n_servers", $"How many front-ends there are, up to {MaxServers}.", 2);
     public Option<bool> Elects { get; } =
-        Truth("--is_leader_election", "Whether the servers elect a leader, whose clock they follow.");
-    public Option<bool> SetsClocks { get; } =
-        Truth("--is_clock_sync", "Whether the leader brings the clocks together.");
+        Truth("--is_leader_election", "Whether the servers hold periodic leader elections.");
+    public Option<bool> SetsClocks { get; } = Truth("--is_clock_sync", "Whether the leader synchronizes the clocks.");
     public Option<bool> Draws { get; } = Truth("--is_raffle", "Whether every hundredth request may win.");
     public Option<TimeSpan?> PullEvery { get; } =
         VerbOptions.Seconds(
@@ -60,7 +94,8 @@ internal sealed class GamesOptions
         new("--files")
         {
             Description =
-                "The database also keeps the scores in this directory, as JSON, and begins with those that are there.",
+                "The directory of the JSON score files. With --store files, the default is 'scores' below --data. "
+                + "With --store replicated, the database imports the files and keeps them as a copy.",
             HelpName = "DIR",
         };
 
@@ -77,29 +112,32 @@ internal sealed class GamesOptions
             Elects,
             SetsClocks,
             Draws,
+            _electionPeriod,
+            _delta,
+            _rho,
             _order,
+            _store,
             PullEvery,
             Files,
+            Cluster.Data,
+            Cluster.Server,
         ];
 
     public void AddTo(Verb verb)
     {
-        foreach (var option in All.Append(Cluster.Data).Append(Cluster.Server))
+        foreach (var option in All)
         {
             verb.Add(option);
         }
     }
 
-    /// <summary>The words that tell a child the same.</summary>
+    /// <summary>Returns the arguments that give a child process the same options.</summary>
     public IEnumerable<string> WordsFor(ParseResult parsed) =>
-        [
-            .. All.SelectMany(option =>
-                parsed.GetResult(option) is { Implicit: false } given
-                    ? given.Tokens.Select(token => token.Value).Prepend(option.Name)
-                    : []
-            ),
-            .. Cluster.WordsFor(parsed),
-        ];
+        All.SelectMany(option =>
+            parsed.GetResult(option) is { Implicit: false } given
+                ? given.Tokens.Select(token => token.Value).Prepend(option.Name)
+                : []
+        );
 
     /// <summary>What Cacofonix shows to change scores. No option: everybody on the machine sees those.</summary>
     public static string Secret =>
@@ -110,6 +148,45 @@ internal sealed class GamesOptions
         : own;
 
     public bool FollowsCluster(ParseResult parsed) => parsed.GetValue(_order) == "ordo";
+
+    public bool StoresFiles(ParseResult parsed) => parsed.GetValue(_store) == "files";
+
+    /// <summary>Returns the directory of <c>--store files</c>.</summary>
+    public string ScoreDirectory(ParseResult parsed) =>
+        parsed.GetValue(Files) ?? Path.Combine(parsed.GetRequiredValue(Cluster.Data), "scores");
+
+    public RingSettings Ring(ParseResult parsed)
+    {
+        var defaults = new RingSettings();
+        return new RingSettings
+        {
+            ElectionPeriod = parsed.GetValue(_electionPeriod) ?? defaults.ElectionPeriod,
+            Delta = parsed.GetValue(_delta) ?? defaults.Delta,
+            Rho = parsed.GetValue(_rho) ?? defaults.Rho,
+        };
+    }
+
+    /// <exception cref="CommandException">The options are valid one by one, but not together.</exception>
+    public void Validate(ParseResult parsed)
+    {
+        var period = Ring(parsed).SyncPeriod.TotalSeconds;
+        if (period is < MinPeriodSeconds or > MaxPeriodSeconds)
+        {
+            throw new CommandException(
+                $"Clocks would be synchronized every {period} seconds. Choose --delta and --rho so that "
+                    + $"delta / (2 * rho) is between {MinPeriodSeconds} and {MaxPeriodSeconds}.",
+                CommandException.Usage
+            );
+        }
+
+        if (StoresFiles(parsed) && parsed.GetValue(PullEvery) is not null)
+        {
+            throw new CommandException(
+                "With --store files, front ends have no cache. Remove --pull_every, or use --store replicated.",
+                CommandException.Usage
+            );
+        }
+    }
 
     public IPEndPoint Dispatcher(ParseResult parsed) =>
         new(parsed.GetRequiredValue(_dispatcherHost)!, parsed.GetValue(_dispatcherPort));
@@ -172,6 +249,21 @@ internal sealed class GamesOptions
                     : Refuse(result, name),
             DefaultValueFactory = _ => standard,
         };
+
+    private static double? ParseRho(ArgumentResult result)
+    {
+        var text = result.Tokens[0].Value;
+        if (
+            double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var rho)
+            && rho is >= MinRho and <= MaxRho
+        )
+        {
+            return rho;
+        }
+
+        result.AddError($"--rho must be {MinRho:0.######} to {MaxRho}, not '{text}'");
+        return null;
+    }
 
     private static Option<bool> Truth(string name, string description) =>
         new(name)

@@ -11,14 +11,10 @@ using Ordo.Olympics.Web;
 
 namespace Ordo.Olympics.Commands;
 
-/// <summary>What a tier does.</summary>
-/// <param name="EachSecond">As long as the cluster answers.</param>
-/// <param name="Besides">What goes on until the server is told to stop.</param>
-internal sealed record Work(
-    RequestDelegate Answer,
-    Func<CancellationToken, Task> EachSecond,
-    params IReadOnlyList<Func<CancellationToken, Task>> Besides
-);
+/// <summary>What one tier does.</summary>
+/// <param name="Answer">Handles its HTTP requests.</param>
+/// <param name="Loops">Its background loops. One that returns or loses the cluster is started again.</param>
+internal sealed record Work(RequestDelegate Answer, IReadOnlyList<Func<CancellationToken, Task>> Loops);
 
 /// <summary>
 /// What every server of the games stands on: the cluster, the list of all servers, its clock and its port.
@@ -34,6 +30,7 @@ internal sealed class GamesServer : IAsyncDisposable
         "/getAllFrontEndServers",
         "/query_medal_tally_by_team",
         "/query_score_by_game",
+        "/query_board",
         "/ping",
         "/watch",
     ];
@@ -41,16 +38,17 @@ internal sealed class GamesServer : IAsyncDisposable
     private readonly IOrdoClient _cluster;
     private readonly Tier _tier;
     private readonly List<IAsyncDisposable> _replicas = [];
+    private readonly List<IDisposable> _resources = [];
 
-    private GamesServer(IOrdoClient cluster, Tier tier, Action<string> print)
+    private GamesServer(IOrdoClient cluster, Tier tier, RingSettings ring, Action<string> print)
     {
         (_cluster, _tier) = (cluster, tier);
         Clock = new GamesClock(
             TimeProvider.System,
             tier switch
             {
-                Tier.FrontEnd => Random.Shared.Next(1, 100),
-                Tier.Database => Random.Shared.Next(1, 10),
+                Tier.FrontEnd => Random.Shared.Next(1, RingSettings.MaxFrontEndOffset + 1),
+                Tier.Database => Random.Shared.Next(1, ring.MaxDatabaseOffset + 1),
                 _ => 0,
             }
         );
@@ -80,7 +78,7 @@ internal sealed class GamesServer : IAsyncDisposable
         await cluster.RunAsync(
             async end =>
             {
-                await using var server = new GamesServer(cluster.Client, tier, printer.Print);
+                await using var server = new GamesServer(cluster.Client, tier, options.Ring(parsed), printer.Print);
                 server.Registry = new Registry(
                     await server.JoinAsync<SharedServers>("olympics-servers", end),
                     new ServerEntry($"{address}", tier, Random.Shared.NextInt64(), server.Clock.Offset, number)
@@ -105,13 +103,22 @@ internal sealed class GamesServer : IAsyncDisposable
             }
             catch (OrdoNotDoneException failure) when (failure is not OrdoRefusedException)
             {
-                ErrorLine.Tell($"it waits for the other servers: {failure.Message}");
+                ErrorLine.Tell($"Waiting for a quorum of the database and front ends 0 and 1: {failure.Message}");
             }
         }
     }
 
+    /// <summary>Returns a resource, which is disposed together with this server.</summary>
+    public T Own<T>(T resource)
+        where T : IDisposable
+    {
+        _resources.Add(resource);
+        return resource;
+    }
+
     public async ValueTask DisposeAsync()
     {
+        _resources.ForEach(resource => resource.Dispose());
         Peers.Dispose();
         foreach (var replica in _replicas)
         {
@@ -130,6 +137,7 @@ internal sealed class GamesServer : IAsyncDisposable
             }
             catch (Exception failure) when (failure is OrdoException or IOException)
             {
+                stop.ThrowIfCancellationRequested(); // A shutdown closes the replicas, which is not an error.
                 if (failure.Message != told)
                 {
                     ErrorLine.Tell(told = failure.Message);
@@ -159,17 +167,21 @@ internal sealed class GamesServer : IAsyncDisposable
         await using var ports = new ServerPorts { IsPeerOrigin = IsServer, GetChangesState = ChangesState };
         ports.ListenWeb(address);
         ports.Map(app => app.UseWebSockets().Run(work.Answer));
+        var initialOffset = Clock.Offset; // The leader can set the clock as soon as the port is open.
         await ports.StartAsync(stop);
         Print($"{greeting} {address.Address} {address.Port}");
         Print(
             $"Running {_tier switch { Tier.FrontEnd => "Front End", Tier.Database => "Database Server", _ => "Dispatcher" }} HTTP Server"
         );
-        Print($"Initial Offset of {address} is {Clock.Offset}");
+        if (_tier != Tier.Dispatcher)
+        {
+            Print($"Initial Offset of {address} is {initialOffset}");
+        }
+
         try
         {
-            Func<CancellationToken, Task> register = token =>
-                Registry.RunAsync(() => Clock.Offset, work.EachSecond, token);
-            await await Task.WhenAny(work.Besides.Append(register).Select(each => KeepAsync(each, stop)));
+            Func<CancellationToken, Task> register = token => Registry.RunAsync(() => Clock.Offset, token);
+            await await Task.WhenAny(work.Loops.Append(register).Select(each => KeepAsync(each, stop)));
         }
         finally
         {

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using System.Net;
 using Microsoft.AspNetCore.Http;
-using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Hosting;
 using Ordo.Olympics.Faces;
@@ -16,6 +15,8 @@ namespace Ordo.Olympics.Commands;
 /// <summary>The servers of the games: all together, or each by itself.</summary>
 internal static class ServerCommands
 {
+    private const string ScoresTopic = "olympics";
+
     /// <summary><c>ordo olympics up</c>.</summary>
     public static Verb CreateUp() =>
         Create(
@@ -83,7 +84,6 @@ internal static class ServerCommands
                                     context.Request.Path.Value == "/" && registry.FrontEnds is [var first, ..]
                                         ? Results.Redirect($"http://{first.Address}/").ExecuteAsync(context)
                                         : face.AnswerAsync(context),
-                                _ => Task.CompletedTask,
                                 parsed.GetValue(options.Draws) ? [token => DrawAsync(server, token)] : []
                             )
                         );
@@ -130,7 +130,7 @@ internal static class ServerCommands
     public static Verb CreateDatabase() =>
         Create(
             "database",
-            "Answers for the scores themselves.",
+            "Serves the database API. With --store files, it also stores the scores.",
             $"ordo {SystemVerb.Name} database",
             (options, parsed, stop) =>
                 GamesServer.RunAsync(
@@ -140,26 +140,43 @@ internal static class ServerCommands
                     options.Database(parsed),
                     number: 0,
                     "Starting database at ",
-                    async (server, end) =>
-                    {
-                        var board = await server.JoinAsync<Scoreboard>("olympics", end);
-                        var methods = Tiers.Database(CreateGames(board, pullEvery: null));
-                        var face = new GetInterface(methods);
-                        var ring = CreateRing(options, parsed, server, () => face.Open);
-                        ring.AddTo(methods);
-                        var files = parsed.GetValue(options.Files) is { } directory
-                            ? new ScoreFiles(directory, board)
-                            : null;
-                        await (files?.ReadAsync(end) ?? Task.CompletedTask);
-                        return new Work(
-                            face.AnswerAsync,
-                            ring.TickAsync,
-                            files is null ? [ring.PassAsync] : [ring.PassAsync, files.WriteAsync]
-                        );
-                    },
+                    (server, end) => CreateDatabaseAsync(options, parsed, server, end),
                     stop
                 )
         );
+
+    private static async Task<Work> CreateDatabaseAsync(
+        GamesOptions options,
+        ParseResult parsed,
+        GamesServer server,
+        CancellationToken stop
+    )
+    {
+        List<Func<CancellationToken, Task>> loops = [];
+        IScoreStore store;
+        if (options.StoresFiles(parsed))
+        {
+            store = server.Own(FileStore.Open(options.ScoreDirectory(parsed)));
+        }
+        else
+        {
+            var board = await server.JoinAsync<Scoreboard>(ScoresTopic, stop);
+            store = new ReplicatedStore(board, pullEvery: null, TimeProvider.System);
+            if (parsed.GetValue(options.Files) is { } directory)
+            {
+                var export = new ScoreExport(directory, board);
+                await export.ImportAsync(stop);
+                loops.Add(export.ExportAsync);
+            }
+        }
+
+        // The endpoints of the ring are added afterward, so that an election message does not count as load.
+        var requests = new RequestCounter();
+        var games = new Games(store, GamesOptions.Secret, TimeProvider.System);
+        var methods = Tiers.Database(games).ToDictionary(entry => entry.Key, entry => requests.Count(entry.Value));
+        loops.AddRange(JoinRing(options, parsed, server, methods, () => requests.InProgress));
+        return new Work(new GetInterface(methods).AnswerAsync, loops);
+    }
 
     private static async Task<Work> CreateFrontEndAsync(
         GamesOptions options,
@@ -170,23 +187,22 @@ internal static class ServerCommands
     )
     {
         var registry = server.Registry;
-        var board = await server.JoinAsync<Scoreboard>("olympics", stop);
-        var order = new OrderLoop(
-            place,
-            registry.Self,
-            await server.JoinAsync<SharedGroup>("olympics-requests", stop),
-            options.FollowsCluster(parsed)
+        IScoreStore store = options.StoresFiles(parsed)
+            ? server.Own(new DatabaseClient($"{options.Database(parsed)}", GamesOptions.Secret))
+            : new ReplicatedStore(
+                await server.JoinAsync<Scoreboard>(ScoresTopic, stop),
+                parsed.GetValue(options.PullEvery),
+                TimeProvider.System
+            );
+        var games = new Games(store, GamesOptions.Secret, TimeProvider.System);
+        var group = await server.JoinAsync<SharedGroup>("olympics-multicast", stop);
+        var order = new OrderLoop(place, registry.Self, group, options.FollowsCluster(parsed));
+        var pushes = new Pushes(registry, store, () => order.FrontEnds, server.Peers);
+        var methods = Tiers.FrontEnd(games, server.Clock, registry, pushes, order);
+        new ForeignFrontEnd(group, order, games).AddTo(methods);
+        var ringLoops = JoinRing(options, parsed, server, methods, () =>
+            registry.Read(all => all.All.GetValueOrDefault(registry.Self)?.Clients ?? 0)
         );
-        var pushes = new Pushes(registry, board, () => order.FrontEnds, server.Peers);
-        var methods = Tiers.FrontEnd(
-            CreateGames(board, parsed.GetValue(options.PullEvery)),
-            server.Clock,
-            registry,
-            pushes,
-            order
-        );
-        var ring = CreateRing(options, parsed, server, () => registry.Read(all => all.All[registry.Self].Clients));
-        ring.AddTo(methods);
         var face = new GetInterface(methods);
 
         // Only the program that started all of them can end and start them; who sits before another machine may not.
@@ -194,7 +210,7 @@ internal static class ServerCommands
             IPAddress.IsLoopback(options.FrontEnd(parsed, place).Address)
             && parsed.Tokens.Any(token => token.Value == ParentPipe.Word);
         var web = new WebFace(
-            board,
+            store,
             registry,
             order,
             TimeProvider.System,
@@ -205,25 +221,41 @@ internal static class ServerCommands
                 context.WebSockets.IsWebSocketRequest
                     ? order.ListenAsync(context)
                     : (web.Find(context.Request) ?? face.AnswerAsync)(context),
-            ring.TickAsync,
-            [ring.PassAsync, order.RunAsync, order.CountAsync, pushes.RunAsync]
+            [.. ringLoops, order.RunAsync, order.CountAsync, pushes.RunAsync]
         );
     }
 
-    private static Games CreateGames(IReplica<Scoreboard> board, TimeSpan? pullEvery) =>
-        new(board, new Copy(board, pullEvery, TimeProvider.System), GamesOptions.Secret, TimeProvider.System);
-
-    private static RingMember CreateRing(
+    /// <summary>Adds the endpoints of election and clock synchronization, and returns their enabled loops.</summary>
+    private static List<Func<CancellationToken, Task>> JoinRing(
         GamesOptions options,
         ParseResult parsed,
         GamesServer server,
+        Dictionary<(string, int), Method> methods,
         Func<int> load
-    ) =>
-        new(server.Registry, load, server.Clock, server.Peers, server.Print)
+    )
+    {
+        var ring = new RingMember(
+            server.Registry,
+            options.Ring(parsed),
+            load,
+            server.Clock,
+            server.Peers,
+            server.Print
+        );
+        ring.AddTo(methods);
+        List<Func<CancellationToken, Task>> loops = [ring.PassElectionsAsync];
+        if (parsed.GetValue(options.Elects))
         {
-            Elects = parsed.GetValue(options.Elects),
-            SetsClocks = parsed.GetValue(options.SetsClocks),
-        };
+            loops.Add(ring.StartElectionsAsync);
+        }
+
+        if (parsed.GetValue(options.SetsClocks))
+        {
+            loops.Add(ring.SynchronizeClocksAsync);
+        }
+
+        return loops;
+    }
 
     private static Verb Create(
         string name,
@@ -235,7 +267,13 @@ internal static class ServerCommands
         var options = new GamesOptions();
         var verb = new Verb(name, description, example);
         options.AddTo(verb);
-        verb.SetServer((parsed, stop) => run(options, parsed, stop));
+        verb.SetServer(
+            (parsed, stop) =>
+            {
+                options.Validate(parsed);
+                return run(options, parsed, stop);
+            }
+        );
         return verb;
     }
 
@@ -248,22 +286,17 @@ internal static class ServerCommands
         while (await next.WaitForNextTickAsync(stop))
         {
             var frontEnds = server.Registry.FrontEnds;
-            if (frontEnds.Count > 0 && server.Registry.Read(all => all.Dispatcher) == server.Registry.Self)
+            if (frontEnds.Count == 0 || server.Registry.Read(all => all.Dispatcher) != server.Registry.Self)
             {
-                var part = Random.Shared.NextDouble().ToString("F6", CultureInfo.InvariantCulture);
-                if (
-                    await server.Peers.AskAsync(
-                        frontEnds[Random.Shared.Next(frontEnds.Count)].Address,
-                        $"chooseRaffleWinner/{part}",
-                        stop
-                    )
-                    is not { } answer
-                )
-                {
-                    continue;
-                }
+                continue;
+            }
 
-                server.Print($"Winner of Raffle is {answer["winner"]}");
+            var frontEnd = frontEnds[Random.Shared.Next(frontEnds.Count)].Address;
+            var fraction = Random.Shared.NextDouble().ToString(CultureInfo.InvariantCulture);
+            var response = await server.Peers.AskAsync(frontEnd, $"chooseRaffleWinner/{fraction}", stop);
+            if (response?["winner"] is { } winner)
+            {
+                server.Print($"Winner of Raffle is {winner}");
                 await Task.WhenAll(
                     frontEnds.Select(each => server.Peers.AskAsync(each.Address, "clearReqQueue", stop))
                 );

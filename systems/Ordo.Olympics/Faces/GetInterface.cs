@@ -12,7 +12,7 @@ namespace Ordo.Olympics.Faces;
 internal delegate ValueTask<JsonObject> Method(string[] words);
 
 /// <summary>
-/// Requests as <c>GET /method/word/…</c>, answered with JSON and status 200 whatever they are (specs/s10 §3).
+/// Requests as <c>GET /method/word/…</c>, answered with JSON and status 200 whatever they are.
 /// </summary>
 /// <param name="methods">Each by its name and the number of words that it takes.</param>
 internal sealed class GetInterface(IReadOnlyDictionary<(string Name, int Words), Method> methods)
@@ -26,27 +26,14 @@ internal sealed class GetInterface(IReadOnlyDictionary<(string Name, int Words),
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    private int _open;
-
-    /// <summary>How many requests are answered at this moment.</summary>
-    public int Open => Volatile.Read(ref _open);
-
     public async Task AnswerAsync(HttpContext context)
     {
         context.Response.Headers.XContentTypeOptions = "nosniff";
         context.Response.Headers.AccessControlAllowOrigin = "*"; // A page goes on here when its own server is gone.
         context.Response.ContentType = "application/json; charset=utf-8";
-        Interlocked.Increment(ref _open);
-        try
-        {
-            var answer = JsonSerializer.SerializeToUtf8Bytes(await AnswerAsync(context.Request.Path.Value!), Plain);
-            context.Response.ContentLength = answer.Length; // In one piece, which costs less than parts of unknown number.
-            await context.Response.BodyWriter.WriteAsync(answer, context.RequestAborted);
-        }
-        finally
-        {
-            Interlocked.Decrement(ref _open);
-        }
+        var response = JsonSerializer.SerializeToUtf8Bytes(await AnswerAsync(context.Request.Path.Value!), Plain);
+        context.Response.ContentLength = response.Length; // This is cheaper than chunked encoding.
+        await context.Response.BodyWriter.WriteAsync(response, context.RequestAborted);
     }
 
     private async Task<JsonObject> AnswerAsync(string path)

@@ -5,20 +5,17 @@ using System.Threading.Channels;
 
 namespace Ordo.Olympics.Faces;
 
-/// <summary>
-/// One ordered connection to another front-end. Once broken it stays so: the other one is taken for dead.
-/// </summary>
-internal sealed class OrderLink : IDisposable
+/// <summary>A WebSocket connection to another Ordo front end. It is never reopened after it has broken.</summary>
+internal sealed class OrderLink : IOrderLink
 {
+    private const int MaxQueuedBatches = 10_000;
     private const int MostBytes = 16 << 20; // Far more than accumulates before a silent front-end is evicted.
     private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a front-end may take to accept the connection or to answer a ping.</summary>
     private static readonly TimeSpan SilentFor = TimeSpan.FromSeconds(4);
 
-    private readonly Channel<byte[]> _frames = Channel.CreateUnbounded<byte[]>(
-        new UnboundedChannelOptions { SingleReader = true }
-    );
+    private readonly Channel<byte[]> _frames = Channel.CreateBounded<byte[]>(MaxQueuedBatches);
     private readonly CancellationTokenSource _stop;
     private volatile bool _isBroken;
 
@@ -30,7 +27,13 @@ internal sealed class OrderLink : IDisposable
 
     public bool IsBroken => _isBroken;
 
-    public void Send(byte[] frame) => _frames.Writer.TryWrite(frame);
+    public void Send(IReadOnlyList<OrderFrame> frames)
+    {
+        if (_isBroken || !_frames.Writer.TryWrite(JsonSerializer.SerializeToUtf8Bytes(frames)))
+        {
+            _isBroken = true;
+        }
+    }
 
     public void Dispose()
     {

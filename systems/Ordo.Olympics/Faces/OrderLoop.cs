@@ -1,73 +1,90 @@
+using System.Diagnostics;
 using System.Globalization;
-using System.Text.Json;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Http;
 using Ordo.Client;
 using Ordo.Olympics.Machine;
+using Ordo.Systems.Machine;
 
 namespace Ordo.Olympics.Faces;
 
-/// <summary>What front-ends say to each other in one frame, in its order.</summary>
-internal sealed record OrderFrame(long View, OrderMessage Message);
-
-/// <summary>Owns a front-end's <see cref="RequestOrder"/>: one loop takes all that happens to it.</summary>
-/// <param name="followsCluster">
-/// Whether the raffle goes by the order of the cluster's log, and not by that of the front-ends.
-/// </param>
+/// <summary>The event loop that owns a front end's <see cref="RequestOrder"/>.</summary>
+/// <param name="place">The number of this front end.</param>
+/// <param name="followsCluster">Whether the raffle uses the cluster's log instead of the multicast.</param>
 internal sealed class OrderLoop(int place, string address, IReplica<SharedGroup> group, bool followsCluster = false)
 {
-    /// <summary>No answer waits for the order, so that many requests travel and are acknowledged together.</summary>
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
+    private const int MaxInboxBatches = 100_000;
+    private const int MaxRequestsPerStep = 10_000;
 
-    /// <summary>Each of these costs every server a write to its disk.</summary>
-    private static readonly TimeSpan CountEvery = TimeSpan.FromMilliseconds(100);
+    /// <summary>While this many requests are held back, new ones are only counted. They are multicast later.</summary>
+    private const int MaxHeldBack = 1_000_000;
 
-    private readonly Channel<Action<RequestOrder>> _inbox = Channel.CreateUnbounded<Action<RequestOrder>>(
-        new UnboundedChannelOptions { SingleReader = true }
-    );
-    private readonly Dictionary<long, OrderLink> _links = [];
-    private int _taken; // Not yet known to the other front-ends,
-    private int _counted; // and not yet to the cluster's log.
+    /// <summary>No response waits for the order, so requests are multicast and acknowledged in batches.</summary>
+    private static readonly TimeSpan StepInterval = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Each report to the cluster's log costs a disk write on every member.</summary>
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly Channel<(long From, List<OrderFrame> Frames)> _inbox = Channel.CreateBounded<(
+        long,
+        List<OrderFrame>
+    )>(MaxInboxBatches);
+
+    /// <summary>The links to the other front ends, by their runs.</summary>
+    private readonly Dictionary<long, IOrderLink> _links = [];
+
+    private int _notMulticast;
+    private int _notReported;
     private GroupChange.Draw? _drawn;
+
+    /// <summary>The head of the hold-back queue, and the <see cref="Stopwatch"/> time at which it got there.</summary>
+    private (LamportTimestamp? Request, long Since) _head;
 
     public bool FollowsCluster => followsCluster;
 
-    /// <summary>The order that the front-ends agree on, as far as it is known here; null before that.</summary>
+    /// <summary>The raffle according to the multicast, or null until this front end has joined the group.</summary>
     public Raffle? Raffle { get; private set; }
 
-    /// <summary>The order of the cluster's log, and the winners so far.</summary>
+    /// <summary>The raffle according to the cluster's log, and the latest winners.</summary>
     public (Raffle Taken, IReadOnlyList<string> Winners) Log =>
         group.Read(state => (state.Taken, state.Winners.ToList()));
 
-    /// <summary>The front-ends that live: one that died is out as soon as its connection ends.</summary>
+    /// <summary>The addresses of Ordo's live front ends. One is removed as soon as its connection breaks.</summary>
     public IReadOnlyList<string> FrontEnds =>
         group.Read(state =>
-            state.Living.OrderBy(living => living.Key).Select(living => state.Addresses[living.Value]).ToList()
+            state
+                .Living.Where(member => member.Value != state.Foreign?.Run)
+                .OrderBy(member => member.Key)
+                .Select(member => state.Addresses[member.Value])
+                .ToList()
         );
 
-    /// <summary>Orders a request; its client does not wait for that.</summary>
-    public void Take()
+    /// <summary>Adds a client request to the total order. The client does not wait for its delivery.</summary>
+    public void AddRequest()
     {
-        Interlocked.Increment(ref _taken);
-        Interlocked.Increment(ref _counted);
+        Interlocked.Increment(ref _notMulticast);
+        Interlocked.Increment(ref _notReported);
     }
 
-    /// <summary>The entry at a part of the list, from 0 to below 1; null for an empty list.</summary>
-    public string? Choose(double part)
+    /// <summary>Queues a message from another front end. Returns false if the queue is full.</summary>
+    public bool TryPost(long run, OrderFrame frame) => _inbox.Writer.TryWrite((run, [frame]));
+
+    /// <summary>Returns the raffle entry that a number in [0, 1) selects, or null if there are no entries.</summary>
+    public string? Choose(double fraction)
     {
-        var (own, log) = (Raffle?.Entries ?? [], Log.Taken.Entries);
-        var entries = followsCluster ? log : own;
+        var (multicast, log) = (Raffle?.Entries ?? [], Log.Taken.Entries);
+        var entries = followsCluster ? log : multicast;
         if (entries.Count == 0)
         {
             return null;
         }
 
-        var winner = $"{entries[(int)(part * entries.Count)]}";
-        _drawn = new GroupChange.Draw(own.LastOrDefault(), log.LastOrDefault(), winner);
+        var winner = $"{entries[(int)(fraction * entries.Count)]}";
+        _drawn = new GroupChange.Draw(multicast.LastOrDefault(), log.LastOrDefault(), winner);
         return winner;
     }
 
-    /// <summary>Takes those out, on every front-end, that were in the last draw here.</summary>
+    /// <summary>Removes the entries of this front end's last draw, on every front end.</summary>
     public async Task ClearAsync()
     {
         if (Interlocked.Exchange(ref _drawn, null) is { } drawn)
@@ -76,18 +93,15 @@ internal sealed class OrderLoop(int place, string address, IReplica<SharedGroup>
         }
     }
 
-    /// <summary>Takes what another front-end says over a connection of its own.</summary>
+    /// <summary>Receives the messages of another front end. The path ends with the sender's run.</summary>
     public async Task ListenAsync(HttpContext context)
     {
-        // Only a page in a browser names its origin, and no page has anything to say here.
+        var runText = context.Request.Path.Value!.Split('/')[^1];
+        var isFromBrowser = context.Request.Headers.Origin.Count > 0;
         if (
-            context.Request.Headers.Origin.Count > 0
-            || !long.TryParse(
-                context.Request.Path.Value!.Split('/')[^1],
-                NumberStyles.None,
-                CultureInfo.InvariantCulture,
-                out var from
-            )
+            isFromBrowser
+            || !long.TryParse(runText, NumberStyles.None, CultureInfo.InvariantCulture, out var run)
+            || !await IsMemberAsync(run, context.RequestAborted)
         )
         {
             context.Response.StatusCode = StatusCodes.Status404NotFound;
@@ -97,20 +111,18 @@ internal sealed class OrderLoop(int place, string address, IReplica<SharedGroup>
         using var socket = await context.WebSockets.AcceptWebSocketAsync();
         await foreach (var frames in OrderLink.ReadAsync(socket, context.RequestAborted))
         {
-            _inbox.Writer.TryWrite(order => frames.ForEach(frame => order.Receive(from, frame.View, frame.Message)));
+            await _inbox.Writer.WriteAsync((run, frames), context.RequestAborted);
         }
     }
 
-    /// <summary>
-    /// Tells the cluster how many requests came, until told to stop: their order there is that of these words.
-    /// </summary>
-    /// <exception cref="OrdoException">It does not answer in time.</exception>
+    /// <summary>Reports the number of new requests to the cluster's log, which gives them a second order.</summary>
+    /// <exception cref="OrdoException">The cluster is unavailable.</exception>
     public async Task CountAsync(CancellationToken stop)
     {
-        using var pace = new PeriodicTimer(CountEvery);
-        while (await pace.WaitForNextTickAsync(stop))
+        using var timer = new PeriodicTimer(ReportInterval);
+        while (await timer.WaitForNextTickAsync(stop))
         {
-            if (Interlocked.Exchange(ref _counted, 0) is > 0 and var requests)
+            if (Interlocked.Exchange(ref _notReported, 0) is > 0 and var requests)
             {
                 try
                 {
@@ -118,16 +130,14 @@ internal sealed class OrderLoop(int place, string address, IReplica<SharedGroup>
                 }
                 catch (OrdoNotDoneException)
                 {
-                    Interlocked.Add(ref _counted, requests);
+                    Interlocked.Add(ref _notReported, requests);
                     throw;
                 }
             }
         }
     }
 
-    /// <summary>
-    /// Takes part until told to stop, or until the others take this front-end for dead: then it is to come again.
-    /// </summary>
+    /// <summary>Joins the group and runs the multicast. Returns if the group removes this front end.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         try
@@ -137,88 +147,144 @@ internal sealed class OrderLoop(int place, string address, IReplica<SharedGroup>
         finally
         {
             _links.Values.ToList().ForEach(link => link.Dispose());
-            _links.Clear(); // Each said which run it is of.
+            _links.Clear();
         }
     }
 
     private async Task RunAsync(long run, CancellationToken stop)
     {
         var order = new RequestOrder(place, run);
-        if (!await TellAsync(new GroupChange.Join(place, run, address), stop))
+        if (!await TrySubmitAsync(new GroupChange.Join(place, run, address), stop))
         {
             return;
         }
 
-        var followed = -1L;
-        using var pace = new PeriodicTimer(Pace);
-        while (await pace.WaitForNextTickAsync(stop))
+        var followedOffset = -1L;
+        ForeignMember? foreign = null;
+        using var timer = new PeriodicTimer(StepInterval);
+        while (await timer.WaitForNextTickAsync(stop))
         {
-            if (group.Offset is var offset && offset != followed)
+            var offset = group.Offset;
+            if (offset != followedOffset)
             {
-                var now = group.Read(state => state.Copy());
-                if (!now.Living.ContainsValue(run))
+                var current = group.Read(state => state.Copy());
+                if (!current.Living.ContainsValue(run))
                 {
                     return;
                 }
 
-                Connect(now, run, stop);
-                order.Follow(now);
-                followed = offset;
+                UpdateLinks(current, run, stop);
+                order.Follow(current);
+                (followedOffset, foreign) = (offset, current.Foreign);
             }
 
-            while (_inbox.Reader.TryRead(out var take))
+            Step(order);
+            if (order.Change is { } change)
             {
-                take(order);
+                await TrySubmitAsync(change, stop);
             }
 
-            if (Interlocked.Exchange(ref _taken, 0) is > 0 and var taken && order.Submit(taken) is null)
+            foreach (var failed in FindFailedRuns(order, foreign))
             {
-                Interlocked.Add(ref _taken, taken); // It is not in the group yet.
-            }
-
-            order.Acknowledge();
-            if (order.Outbox.Count > 0)
-            {
-                var frame = JsonSerializer.SerializeToUtf8Bytes(
-                    order.Outbox.Select(message => new OrderFrame(message.View, message.Message))
-                );
-                _links.Values.ToList().ForEach(link => link.Send(frame));
-                order.Outbox.Clear();
-            }
-
-            order.Delivered.Clear();
-            Raffle = order.Raffle;
-            await TellAsync(order.Change, stop);
-            foreach (var broken in _links.Where(link => link.Value.IsBroken))
-            {
-                await TellAsync(new GroupChange.Leave(broken.Key), stop);
+                await TrySubmitAsync(new GroupChange.Leave(failed), stop);
             }
         }
     }
 
-    /// <summary>Has a connection to each other front-end, and none to those that are gone.</summary>
-    private void Connect(Group now, long run, CancellationToken stop)
+    private void Step(RequestOrder order)
     {
-        foreach (var gone in _links.Keys.Except(now.Living.Values).ToList())
+        for (var batches = _inbox.Reader.Count; batches > 0 && _inbox.Reader.TryRead(out var batch); batches--)
         {
-            _links.Remove(gone, out var link);
+            foreach (var frame in batch.Frames)
+            {
+                order.Receive(batch.From, frame.View, frame.Message);
+            }
+        }
+
+        var requests = Math.Min(Volatile.Read(ref _notMulticast), MaxRequestsPerStep);
+        if (requests > 0 && order.HeldBackCount < MaxHeldBack && order.Submit(requests) is not null)
+        {
+            Interlocked.Add(ref _notMulticast, -requests);
+        }
+
+        if (order.Outbox.Count > 0)
+        {
+            var frames = order.Outbox.ConvertAll(message => new OrderFrame(message.View, message.Message));
+            order.Outbox.Clear();
+            foreach (var link in _links.Values)
+            {
+                link.Send(frames);
+            }
+        }
+
+        order.Delivered.Clear();
+        Raffle = order.Raffle;
+    }
+
+    /// <summary>Returns the front ends whose links are broken, and the foreign one if delivery has stalled.</summary>
+    /// <remarks>
+    /// A foreign front end can stall delivery while its link works: it may never acknowledge, or it may send a message
+    /// to only some members. Removing it repairs both cases, because the flush relays its messages.
+    /// </remarks>
+    private List<long> FindFailedRuns(RequestOrder order, ForeignMember? foreign)
+    {
+        var failed = _links.Where(link => link.Value.IsBroken).Select(link => link.Key).ToList();
+        var head = order.Head;
+        if (foreign is null || head is null || head != _head.Request)
+        {
+            _head = (head, Stopwatch.GetTimestamp());
+        }
+        else if (Stopwatch.GetElapsedTime(_head.Since) > ForeignFrontEnd.Timeout)
+        {
+            failed.Add(foreign.Run);
+        }
+
+        return failed;
+    }
+
+    /// <summary>Opens a link to each new member of the group, and closes those to former members.</summary>
+    private void UpdateLinks(Group current, long run, CancellationToken stop)
+    {
+        foreach (var removed in _links.Keys.Except(current.Living.Values).ToList())
+        {
+            _links.Remove(removed, out var link);
             link!.Dispose();
         }
 
-        foreach (var other in now.Living.Values.Where(other => other != run && !_links.ContainsKey(other)))
+        foreach (var other in current.Living.Values.Where(other => other != run && !_links.ContainsKey(other)))
         {
-            _links[other] = new OrderLink(new Uri($"ws://{now.Addresses[other]}/order/{run}"), stop);
+            _links[other] =
+                other == current.Foreign?.Run
+                    ? new ForeignLink(current.Foreign.Address, current.Foreign.View, address, stop)
+                    : new OrderLink(new Uri($"ws://{current.Addresses[other]}/order/{run}"), stop);
         }
     }
 
-    /// <summary>
-    /// Tells the group, which has changed here then; false without a majority: it is told again later.
-    /// </summary>
-    private async Task<bool> TellAsync(GroupChange? change, CancellationToken stop)
+    private async Task<bool> IsMemberAsync(long run, CancellationToken stop)
     {
         try
         {
-            return change is null || await group.SubmitAsync(change, stop);
+            if (!IsKnown())
+            {
+                await group.SyncAsync(stop); // Its join may not have been applied here yet.
+            }
+
+            return IsKnown();
+        }
+        catch (OrdoException)
+        {
+            return false;
+        }
+
+        bool IsKnown() => group.Read(state => state.Living.ContainsValue(run));
+    }
+
+    /// <summary>Submits a change of the group. Returns false without a quorum, and the caller retries later.</summary>
+    private async Task<bool> TrySubmitAsync(GroupChange change, CancellationToken stop)
+    {
+        try
+        {
+            return await group.SubmitAsync(change, stop);
         }
         catch (OrdoException)
         {

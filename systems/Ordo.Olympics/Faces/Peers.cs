@@ -14,6 +14,8 @@ internal sealed class Peers(double seconds = 1) : IDisposable
         MaxResponseContentBufferSize = 1 << 20,
     };
 
+    public static bool IsSuccess(JsonObject? response) => $"{response?["response"]}" == "success";
+
     /// <summary>Asks a server; null when it does not answer in time.</summary>
     /// <param name="request">The method and its words, with slashes between them.</param>
     public async Task<JsonObject?> AskAsync(string server, string request, CancellationToken stop = default)

@@ -1,19 +1,13 @@
-using Ordo.Client;
 using Ordo.Olympics.Machine;
 using Ordo.Olympics.Scores;
 
 namespace Ordo.Olympics.Faces;
 
 /// <summary>
-/// Tells push clients each new score of their events (specs/s10 §4). The first living front-end does it for a dead one.
+/// Sends each new score to the push clients of its event. The first live front end takes over from a failed one.
 /// </summary>
 /// <param name="frontEnds">Those that live.</param>
-internal sealed class Pushes(
-    Registry registry,
-    IReplica<Scoreboard> board,
-    Func<IReadOnlyList<string>> frontEnds,
-    Peers peers
-)
+internal sealed class Pushes(Registry registry, IScoreStore store, Func<IReadOnlyList<string>> frontEnds, Peers peers)
 {
     private const int MostTries = 10; // Then a client is gone.
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
@@ -23,10 +17,14 @@ internal sealed class Pushes(
 
     /// <summary>Tells a client of the scores from now on.</summary>
     /// <exception cref="RequestException">There are too many.</exception>
-    public async Task AddAsync(string client, string game) =>
-        _ = await registry.SubmitAsync(
-            new ServerChange.Listen(client, game, new Listener(registry.Self, board.Read(state => state.Sets)))
-        ) ?? throw new RequestException($"Too many clients listen to {game}");
+    public async Task AddAsync(string client, string game)
+    {
+        var listener = new Listener(registry.Self, (await store.ReadBoardAsync()).Sets);
+        if (await registry.SubmitAsync(new ServerChange.Listen(client, game, listener)) is null)
+        {
+            throw new RequestException($"Too many clients listen to {game}");
+        }
+    }
 
     /// <summary>Runs until told to stop.</summary>
     public async Task RunAsync(CancellationToken stop)
@@ -34,14 +32,21 @@ internal sealed class Pushes(
         using var pace = new PeriodicTimer(Pace);
         while (await pace.WaitForNextTickAsync(stop))
         {
-            Look(stop);
+            try
+            {
+                await PushNewScoresAsync(stop);
+            }
+            catch (RequestException)
+            {
+                await Task.Delay(TryAgainAfter, stop); // The database is unavailable.
+            }
         }
     }
 
     /// <summary>
     /// Begins to tell whoever is free and lacks some. Who is slow misses what is older than the latest scores.
     /// </summary>
-    private void Look(CancellationToken stop)
+    private async Task PushNewScoresAsync(CancellationToken stop)
     {
         var living = frontEnds();
         var first = living is [var any, ..] ? any : null;
@@ -60,7 +65,8 @@ internal sealed class Pushes(
             return;
         }
 
-        var (sets, latest) = board.Read(state => (state.Sets, state.Latest.ToList()));
+        var board = await store.ReadBoardAsync();
+        var (sets, latest) = (board.Sets, board.Latest);
         var before = sets - latest.Count;
         foreach (var ((client, game), by) in mine)
         {
@@ -72,7 +78,10 @@ internal sealed class Pushes(
             var (told, telling) = _clients.GetValueOrDefault((client, game), (since, Task.CompletedTask));
             if (telling.IsCompleted)
             {
-                var news = latest.Skip((int)Math.Max(0, told - before)).Where(change => change.Row == game).ToList();
+                var news = latest
+                    .Skip((int)Math.Clamp(told - before, 0, latest.Count))
+                    .Where(change => change.Row == game)
+                    .ToList();
                 _clients[(client, game)] = (sets, news.Count == 0 ? telling : TellAsync(client, game, news, stop));
             }
         }

@@ -28,13 +28,10 @@ internal sealed class Registry(IReplica<SharedServers> servers, ServerEntry self
 
     /// <summary>Takes part until told to stop.</summary>
     /// <param name="offset">How far the clock is from the system's now.</param>
-    /// <param name="then">
-    /// What there is to do in every second in which the cluster answers: then nothing older is known here.
-    /// </param>
     /// <exception cref="OrdoException">The cluster does not answer in time.</exception>
-    public async Task RunAsync(Func<double> offset, Func<CancellationToken, Task> then, CancellationToken stop)
+    public async Task RunAsync(Func<double> offset, CancellationToken stop)
     {
-        var (watch, doing) = (new Watch(), Task.CompletedTask);
+        var watch = new Watch();
         using var seconds = new PeriodicTimer(TimeSpan.FromSeconds(1));
         do
         {
@@ -43,12 +40,6 @@ internal sealed class Registry(IReplica<SharedServers> servers, ServerEntry self
             foreach (var change in Read(watch.Tick))
             {
                 await SubmitAsync(change);
-            }
-
-            if (doing.IsCompleted)
-            {
-                await doing;
-                doing = then(stop); // Others that hang hold up no word that this server is there.
             }
         } while (await seconds.WaitForNextTickAsync(stop));
     }

@@ -5,151 +5,197 @@ using Ordo.Olympics.Machine;
 
 namespace Ordo.Olympics.Faces;
 
-/// <summary>
-/// A server's part in the ring: it elects a leader with the others, and follows its clock (specs/s10 §7-8).
-/// </summary>
-/// <param name="load">How much it does now: whoever does least leads.</param>
-internal sealed class RingMember(Registry registry, Func<int> load, GamesClock clock, Peers peers, Action<string> print)
+/// <summary>Runs <see cref="RingElection"/> and <see cref="BerkeleyClocks"/> over HTTP for one server.</summary>
+/// <param name="load">Returns the server's current load. The server with the lowest load becomes the leader.</param>
+internal sealed class RingMember(
+    Registry registry,
+    RingSettings settings,
+    Func<int> load,
+    GamesClock clock,
+    Peers peers,
+    Action<string> print
+)
 {
-    private const int ElectionEvery = 6; // Seconds.
-    private const double ClockSpan = 10; // Seconds; how far clocks are apart at most that are right.
+    private const int MaxQueuedElections = 16;
+    private const int MaxCandidates = 64;
+    private const double MaxSeconds = 1e9;
+
+    /// <summary>Smaller clock corrections, in seconds, are rounding errors and are not printed.</summary>
+    private const double MinPrintedCorrection = 0.001;
 
     private readonly Channel<IReadOnlyList<Candidate>> _elections = Channel.CreateBounded<IReadOnlyList<Candidate>>(
-        new BoundedChannelOptions(16) { FullMode = BoundedChannelFullMode.DropOldest }
+        new BoundedChannelOptions(MaxQueuedElections) { FullMode = BoundedChannelFullMode.DropOldest }
     );
-    private bool _leads;
-    private int _second;
 
-    public bool Elects { get; init; } = true;
-    public bool SetsClocks { get; init; } = true;
+    /// <summary>The leader that the last coordinator message to this process named.</summary>
+    private string? _coordinator;
 
-    /// <summary>Adds what other servers ask.</summary>
+    /// <summary>The registry has the last word, because a coordinator message can be lost.</summary>
+    private bool IsLeader =>
+        Volatile.Read(ref _coordinator) == registry.Self
+        && registry.IsCurrent
+        && registry.Read(all => all.Leader) == registry.Self;
+
+    /// <summary>Adds the endpoints of the election and of clock synchronization.</summary>
     public void AddTo(Dictionary<(string, int), Method> methods)
     {
-        methods[("passElection", GetInterface.Any)] = words =>
+        methods[("newElection", 0)] = async _ =>
         {
-            var half = words.Length / 2;
-            _elections.Writer.TryWrite([
-                .. words.Take(half).Zip(words.Skip(half), (id, of) => new Candidate(id, (int)Number(of))),
-            ]);
-            return new([]);
-        };
-        methods[("coordinatorMessage", 1)] = async words =>
-            registry.Read(all => all.Leader) == words[0]
-            || await registry.SubmitAsync(new ServerChange.Elect(words[0])) is not null
-                ? []
-                : throw new RequestException($"No server with address {words[0]} found");
-        methods[("getClock", 1)] = words => new(new JsonObject { ["clock"] = Text(clock.Report(Number(words[0]))) });
-        methods[("setClock", 1)] = words =>
-        {
-            Set(Number(words[0]));
-            return new([]);
-        };
-    }
-
-    /// <summary>Does what there is to do every second.</summary>
-    public async Task TickAsync(CancellationToken stop)
-    {
-        var leads = registry.Read(all => all.Leader) == registry.Self;
-        if (leads && !_leads)
-        {
-            print($"I am the leader {registry.Self}");
-        }
-
-        _leads = leads;
-        if (SetsClocks && leads)
-        {
-            await SetClocksAsync(stop);
-        }
-
-        if (Elects && ++_second % ElectionEvery == 0 && await registry.SubmitAsync(new ServerChange.Lock()) is not null)
-        {
+            // If the lock is taken, the caller may be its holder: the source's servers take it before they call this.
+            await registry.SubmitAsync(new ServerChange.Lock());
             _elections.Writer.TryWrite([]);
+            return [];
+        };
+        methods[("passElection", GetInterface.Any)] = arguments =>
+        {
+            _elections.Writer.TryWrite(ParseCandidates(arguments));
+            return new([]);
+        };
+        methods[("coordinatorMessage", 1)] = arguments => OnCoordinatorAsync(arguments[0]);
+        methods[("getClock", 1)] = arguments =>
+            new(new JsonObject { ["clock"] = Format(clock.Report(Seconds(arguments[0]))) });
+        methods[("setClock", 1)] = arguments =>
+        {
+            SetClock(Seconds(arguments[0]), leaderOffset: null);
+            return new([]);
+        };
+        methods[("setClock", 2)] = arguments =>
+        {
+            SetClock(Seconds(arguments[0]), Seconds(arguments[1]));
+            return new([]);
+        };
+    }
+
+    /// <summary>Starts an election in every period in which this server gets the election lock.</summary>
+    public async Task StartElectionsAsync(CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(settings.ElectionPeriod);
+        while (await timer.WaitForNextTickAsync(stop))
+        {
+            if (await registry.SubmitAsync(new ServerChange.Lock()) is not null)
+            {
+                _elections.Writer.TryWrite([]);
+            }
         }
     }
 
-    /// <summary>Passes elections on until told to stop.</summary>
-    public async Task PassAsync(CancellationToken stop)
+    /// <summary>Passes each election message on, or announces the leader if it has completed the ring.</summary>
+    public async Task PassElectionsAsync(CancellationToken stop)
     {
         await foreach (var message in _elections.Reader.ReadAllAsync(stop))
         {
-            var (next, leader) = RingElection.Take(message, new Candidate(registry.Self, load()));
+            var (next, leader) = RingElection.Receive(message, new Candidate(registry.Self, load()));
             if (leader is null)
             {
-                await SendAsync(next, stop);
+                await SendToSuccessorAsync(next, stop);
                 continue;
             }
 
+            var election = registry.Read(all => all.Elections);
             await Task.WhenAll(
                 registry.Ring.Select(server => peers.AskAsync(server.Address, $"coordinatorMessage/{leader.Id}", stop))
             );
+            await registry.SubmitAsync(new ServerChange.Unlock(election));
         }
     }
 
-    private static string Text(double number) => number.ToString("0.######", CultureInfo.InvariantCulture);
-
-    private static double Number(string text) =>
-        double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
-        && Math.Abs(number) < 1e9
-            ? number
-            : throw new RequestException($"Invalid Request '{text}'");
-
-    /// <summary>Sends an election to the next server of the ring that lives, which may be this one.</summary>
-    private async Task SendAsync(IReadOnlyList<Candidate> message, CancellationToken stop)
+    /// <summary>Runs a round of the Berkeley algorithm in every period in which this server is the leader.</summary>
+    public async Task SynchronizeClocksAsync(CancellationToken stop)
     {
-        var request = string.Join(
-            '/',
-            [
-                "passElection",
-                .. message.Select(candidate => candidate.Id),
-                .. message.Select(candidate => $"{candidate.Load}"),
-            ]
-        );
-        foreach (var next in RingElection.Behind(registry.Self, [.. registry.Ring.Select(server => server.Address)]))
+        using var timer = new PeriodicTimer(settings.SyncPeriod);
+        while (await timer.WaitForNextTickAsync(stop))
         {
-            if (await peers.AskAsync(next, request, stop) is not null)
+            if (IsLeader)
+            {
+                await RunClockRoundAsync(stop);
+            }
+        }
+    }
+
+    private static string Format(double seconds) => seconds.ToString("0.######", CultureInfo.InvariantCulture);
+
+    private static double Seconds(string text) => Arguments.Number(text, -MaxSeconds, MaxSeconds);
+
+    /// <summary>Parses the addresses of the candidates, which are followed by their loads.</summary>
+    private static List<Candidate> ParseCandidates(string[] arguments)
+    {
+        var count = arguments.Length / 2;
+        if (count is 0 or > MaxCandidates || arguments.Length % 2 != 0)
+        {
+            throw Arguments.Invalid(string.Join('/', arguments));
+        }
+
+        var ids = arguments[..count].Select(Arguments.Address);
+        var loads = arguments[count..].Select(text => (int)Arguments.Integer(text, int.MaxValue));
+        return [.. ids.Zip(loads, (id, candidateLoad) => new Candidate(id, candidateLoad))];
+    }
+
+    private async ValueTask<JsonObject> OnCoordinatorAsync(string leader)
+    {
+        var isKnown = registry.Read(all => all.Leader) == leader;
+        if (!isKnown && await registry.SubmitAsync(new ServerChange.Elect(leader)) is null)
+        {
+            throw new RequestException($"No server with address {leader} found");
+        }
+
+        var previous = Interlocked.Exchange(ref _coordinator, leader);
+        if (leader == registry.Self && previous != leader)
+        {
+            print($"I am the leader {leader}");
+        }
+
+        return [];
+    }
+
+    private async Task SendToSuccessorAsync(IReadOnlyList<Candidate> message, CancellationToken stop)
+    {
+        var ids = string.Join('/', message.Select(candidate => candidate.Id));
+        var loads = string.Join('/', message.Select(candidate => candidate.Load));
+        var ring = registry.Ring.Select(server => server.Address).ToList();
+        foreach (var successor in RingElection.Successors(registry.Self, ring))
+        {
+            if (await peers.AskAsync(successor, $"passElection/{ids}/{loads}", stop) is not null)
             {
                 return;
             }
         }
     }
 
-    private async Task SetClocksAsync(CancellationToken stop)
+    private async Task RunClockRoundAsync(CancellationToken stop)
     {
         var offset = clock.Offset;
-        var others = registry.Ring.Where(server => server.Address != registry.Self);
-        var asked = await Task.WhenAll(
-            others.Select(async server =>
-                (server.Address, Answer: await peers.AskAsync(server.Address, $"getClock/{Text(offset)}", stop))
-            )
-        );
-        var heard = asked
-            .Select(other =>
-                (
-                    other.Address,
-                    Clock: double.TryParse($"{other.Answer?["clock"]}", CultureInfo.InvariantCulture, out var clock)
-                        ? clock
-                        : double.NaN
-                )
-            )
-            .Where(other => double.IsFinite(other.Clock))
-            .ToList();
-        clock.Report(offset);
-        var average = BerkeleyClocks.Average([0, .. heard.Select(other => other.Clock)], ClockSpan);
-        await Task.WhenAll(heard.Select(other => peers.AskAsync(other.Address, $"setClock/{Text(average)}", stop)));
-        Set(average);
-        if (Math.Abs(average) > 0.001)
+        var others = registry.Ring.Select(server => server.Address).Where(address => address != registry.Self).ToList();
+        var responses = await Task.WhenAll(others.Select(address => GetDifferenceAsync(address, offset, stop)));
+        var reachable = others.Where((_, index) => responses[index] is not null).ToList();
+        List<double> differences = [0, .. responses.OfType<double>()];
+
+        var average = BerkeleyClocks.Average(differences, settings.MaxSpread);
+        var request = $"setClock/{Format(average)}/{Format(offset)}";
+        var confirmations = await Task.WhenAll(reachable.Select(address => peers.AskAsync(address, request, stop)));
+        SetClock(average, offset);
+
+        var anyClockMoved = differences.Exists(difference => Math.Abs(average - difference) > MinPrintedCorrection);
+        if (anyClockMoved && confirmations.Count(Peers.IsSuccess) == others.Count)
         {
-            print($"All slaves changed with offset {Text(average)}");
+            print($"All slaves changed with offset {Format(average)}");
         }
     }
 
-    private void Set(double average)
+    /// <summary>Returns another server's clock minus this one's, or null if it gives no valid response.</summary>
+    private async Task<double?> GetDifferenceAsync(string server, double offset, CancellationToken stop)
+    {
+        var response = await peers.AskAsync(server, $"getClock/{Format(offset)}", stop);
+        var isNumber = double.TryParse($"{response?["clock"]}", CultureInfo.InvariantCulture, out var difference);
+        return isNumber && Math.Abs(difference) < MaxSeconds ? difference : null;
+    }
+
+    private void SetClock(double average, double? leaderOffset)
     {
         var before = clock.Offset;
-        if (clock.Adjust(average) is var now && Math.Abs(now - before) > 0.001)
+        var after = clock.Adjust(average, leaderOffset);
+        if (Math.Abs(after - before) > MinPrintedCorrection)
         {
-            print($"Setting new time offset of {registry.Self} = {Text(now)}");
+            print($"Setting new time offset of {registry.Self} = {Format(after)}");
         }
     }
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using System.Text.Json.Nodes;
 using Ordo.Olympics.Machine;
 using Ordo.Olympics.Scores;
@@ -9,7 +8,7 @@ namespace Ordo.Olympics.Faces;
 /// <summary>What each tier answers.</summary>
 internal static class Tiers
 {
-    /// <summary>A front-end (specs/s10 §4).</summary>
+    /// <summary>A front-end.</summary>
     public static Dictionary<(string, int), Method> FrontEnd(
         Games games,
         GamesClock clock,
@@ -21,47 +20,46 @@ internal static class Tiers
         {
             [("getMedalTally", 1)] = words =>
             {
-                order.Take();
-                return new(games.Tally(words[0]));
+                order.AddRequest();
+                return games.GetTallyAsync(words[0]);
             },
             [("getScore", 1)] = words =>
             {
-                order.Take();
-                return new(games.Score(words[0]));
+                order.AddRequest();
+                return games.GetScoreAsync(words[0]);
             },
             [("incrementMedalTally", 3)] = words => games.AddMedalAsync(words[0], words[1], words[2], clock.Now),
             [("setScore", 4)] = words => games.SetScoreAsync(words[0], words[1], words[2], words[3], clock.Now),
             [("signIn", 1)] = words => DoneAsync(games.AuthenticateAsync(words[0]).AsTask()),
             [("registerClient", 0)] = _ => DoneAsync(registry.SubmitAsync(new ServerChange.Count(registry.Self, 1))),
             [("unregisterClient", 0)] = _ => DoneAsync(registry.SubmitAsync(new ServerChange.Count(registry.Self, -1))),
-            [("registerClient", 2)] = words => DoneAsync(pushes.AddAsync(Address(words[0]), Games.Event(words[1]))),
+            [("registerClient", 2)] = words =>
+                DoneAsync(pushes.AddAsync(Arguments.Address(words[0]), Games.Event(words[1]))),
             [("unregisterClient", 2)] = words =>
                 DoneAsync(
-                    registry.SubmitAsync(new ServerChange.Listen(Address(words[0]), Games.Event(words[1]), By: null))
+                    registry.SubmitAsync(
+                        new ServerChange.Listen(Arguments.Address(words[0]), Games.Event(words[1]), By: null)
+                    )
                 ),
             [("ping", 0)] = _ => new([]),
             [("chooseRaffleWinner", 1)] = words =>
-                new(new JsonObject { ["winner"] = order.Choose(Number(words[0], 0, 1)) ?? "No Winner Yet" }),
+                new(new JsonObject { ["winner"] = order.Choose(Arguments.Number(words[0], 0, 1)) ?? "No Winner Yet" }),
             [("clearReqQueue", 0)] = _ => DoneAsync(order.ClearAsync()),
-
-            // Our own front-ends order over connections of their own (OrderLoop); whoever speaks these forms is
-            // answered.
-            [("multicastMsg", 3)] = words => new([]),
-            [("multicastAck", 4)] = words => new([]),
         };
 
-    /// <summary>The database (specs/s10 §5).</summary>
+    /// <summary>The database.</summary>
     public static Dictionary<(string, int), Method> Database(Games games) =>
         new()
         {
-            [("query_medal_tally_by_team", 1)] = words => new(games.Tally(words[0])),
-            [("query_score_by_game", 1)] = words => new(games.Score(words[0])),
+            [("query_medal_tally_by_team", 1)] = words => games.GetTallyAsync(words[0]),
+            [("query_score_by_game", 1)] = words => games.GetScoreAsync(words[0]),
+            [("query_board", 0)] = _ => games.GetBoardAsync(),
             [("increment_medal_tally", 4)] = words => games.AddMedalAsync(words[0], words[1], words[2], Time(words[3])),
             [("update_score_by_game", 5)] = words =>
                 games.SetScoreAsync(words[0], words[1], words[2], words[3], Time(words[4])),
         };
 
-    /// <summary>The dispatcher (specs/s10 §6).</summary>
+    /// <summary>The dispatcher.</summary>
     /// <param name="isThere">Whether a server answers at this moment.</param>
     public static Dictionary<(string, int), Method> Dispatcher(Registry registry, Func<string, Task<bool>> isThere) =>
         new()
@@ -115,18 +113,6 @@ internal static class Tiers
     private static JsonObject Names(IEnumerable<ServerEntry> servers) =>
         new() { ["servers"] = new JsonArray([.. servers.Select(server => JsonValue.Create(server.Address))]) };
 
-    private static string Address(string client) =>
-        IPEndPoint.TryParse(client, out var address) && address.Port > 0
-            ? client
-            : throw new RequestException($"Invalid Request '{client}'");
-
-    private static string Time(string text) => Number(text, 0, 1e11).ToString("F6", CultureInfo.InvariantCulture);
-
-    /// <summary>A number from the first on and below the second.</summary>
-    private static double Number(string text, double from, double to) =>
-        double.TryParse(text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number)
-        && number >= from
-        && number < to
-            ? number
-            : throw new RequestException($"Invalid Request '{text}'");
+    private static string Time(string text) =>
+        Arguments.Number(text, 0, Games.TimeLimit - 1).ToString("F6", CultureInfo.InvariantCulture);
 }

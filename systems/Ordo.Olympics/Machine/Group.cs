@@ -1,14 +1,17 @@
 using System.Text.Json.Serialization;
+using Ordo.Systems.Machine;
 
 namespace Ordo.Olympics.Machine;
 
-/// <summary>
-/// Those who bring their requests into one order, from when somebody came until somebody comes again.
-/// </summary>
-/// <param name="Members">The number of each front-end, and which run of it.</param>
+/// <summary>The front ends that order requests together, from one join until the next.</summary>
+/// <param name="Members">The run of each front end, by its number.</param>
 internal sealed record View(long Number, IReadOnlyDictionary<int, long> Members);
 
-/// <summary>What can happen to the group.</summary>
+/// <summary>A member that speaks only the source's <c>multicastMsg</c> and <c>multicastAck</c>.</summary>
+/// <remarks>It cannot flush or close a view, so it is removed as soon as any other member joins or fails.</remarks>
+internal sealed record ForeignMember(int Pid, long Run, string Address, long View);
+
+/// <summary>A command that changes the group.</summary>
 [JsonDerivedType(typeof(Join), "join")]
 [JsonDerivedType(typeof(Leave), "leave")]
 [JsonDerivedType(typeof(Complete), "complete")]
@@ -16,11 +19,10 @@ internal sealed record View(long Number, IReadOnlyDictionary<int, long> Members)
 [JsonDerivedType(typeof(Draw), "draw")]
 internal abstract record GroupChange
 {
-    /// <summary>A front-end has started, and any earlier run of it is over.</summary>
-    /// <param name="Address">Where the others reach it.</param>
-    public sealed record Join(int Place, long Run, string Address) : GroupChange;
+    /// <summary>Adds a front end and starts a new view. An earlier run with the same number is removed.</summary>
+    public sealed record Join(int Place, long Run, string Address, bool IsForeign = false) : GroupChange;
 
-    /// <summary>Somebody cannot reach it any more; if it lives, it comes again as another run.</summary>
+    /// <summary>Removes a front end that seems to have failed. If it is alive, it joins again as a new run.</summary>
     public sealed record Leave(long Run) : GroupChange;
 
     /// <summary>All requests of a view are delivered.</summary>
@@ -32,7 +34,7 @@ internal abstract record GroupChange
     /// <summary>The raffle has a winner; those entered until then do not take part again.</summary>
     /// <param name="Last">The last entry in the order of the front-ends.</param>
     /// <param name="LastTaken">The last entry in that of the cluster.</param>
-    public sealed record Draw(Stamp Last, Stamp LastTaken, string Winner) : GroupChange;
+    public sealed record Draw(LamportTimestamp Last, LamportTimestamp LastTaken, string Winner) : GroupChange;
 }
 
 /// <summary>
@@ -45,6 +47,9 @@ internal class Group
 
     /// <summary>Who is there: the number of each, and its run.</summary>
     public Dictionary<int, long> Living { get; init; } = [];
+
+    /// <summary>The member of <see cref="Living"/> that is a foreign front end, if there is one.</summary>
+    public ForeignMember? Foreign { get; set; }
 
     /// <summary>Where they are, by their runs.</summary>
     public Dictionary<long, string> Addresses { get; init; } = [];
@@ -59,7 +64,7 @@ internal class Group
     public Raffle Before { get; set; } = Raffle.Empty;
 
     /// <summary>The last request that took part in a draw.</summary>
-    public Stamp Drawn { get; set; }
+    public LamportTimestamp Drawn { get; set; }
 
     /// <summary>
     /// The order in which this state has heard of requests: the cluster's, where the front-ends need none of their own.
@@ -74,6 +79,7 @@ internal class Group
         new()
         {
             Living = new(Living),
+            Foreign = Foreign,
             Addresses = new(Addresses),
             Views = [.. Views],
             Count = Count,
@@ -87,12 +93,18 @@ internal class Group
     {
         switch (command)
         {
-            case GroupChange.Join(var place, var run, var address):
+            case GroupChange.Join { IsForeign: true } join
+                when Living.ContainsKey(join.Place) && Foreign?.Pid != join.Place:
+                return false;
+            case GroupChange.Join(var place, var run, var address, var isForeign):
+                RemoveForeignMember();
                 Living[place] = run;
                 Addresses[run] = address;
                 Views.Add(new View(++Count, new Dictionary<int, long>(Living)));
+                Foreign = isForeign ? new ForeignMember(place, run, address, Count) : null;
                 break;
-            case GroupChange.Leave(var run):
+            case GroupChange.Leave(var run) when Living.ContainsValue(run):
+                RemoveForeignMember();
                 foreach (var (place, _) in Living.Where(living => living.Value == run).ToList())
                 {
                     Living.Remove(place);
@@ -105,7 +117,7 @@ internal class Group
                 break;
             case GroupChange.Taken(var pid, var requests):
                 var before = Taken.Count;
-                Taken = Taken.Take(requests, place => new Stamp(before + place + 1, pid));
+                Taken = Taken.Take(requests, place => new LamportTimestamp(before + place + 1, pid));
                 break;
             case GroupChange.Draw(var last, var lastTaken, var winner):
                 Drawn = last.CompareTo(Drawn) > 0 ? last : Drawn;
@@ -122,4 +134,13 @@ internal class Group
 
     public bool IsLiving(KeyValuePair<int, long> member) =>
         Living.TryGetValue(member.Key, out var run) && run == member.Value;
+
+    private void RemoveForeignMember()
+    {
+        if (Foreign is not null)
+        {
+            Living.Remove(Foreign.Pid);
+            Foreign = null;
+        }
+    }
 }

@@ -1,25 +1,29 @@
 using System.Text.Json.Serialization;
+using Ordo.Systems.Machine;
 
 namespace Ordo.Olympics.Machine;
 
-/// <summary>What a front-end says to every other one, over one channel each that keeps the order.</summary>
+/// <summary>A message that a front end sends to every other one, over FIFO channels.</summary>
 [JsonDerivedType(typeof(Request), "request")]
-[JsonDerivedType(typeof(Seen), "seen")]
-[JsonDerivedType(typeof(Gone), "gone")]
+[JsonDerivedType(typeof(Ack), "ack")]
+[JsonDerivedType(typeof(Flushed), "flushed")]
+[JsonDerivedType(typeof(Closed), "closed")]
 internal abstract record OrderMessage
 {
-    /// <summary>
-    /// Requests were taken here; or by a front-end that is gone since, which others may not have heard of.
-    /// </summary>
-    /// <param name="Stamp">That of the first; each of the others has the next time.</param>
-    public sealed record Request(Stamp Stamp, int Count = 1) : OrderMessage;
+    /// <summary>Multicasts client requests with consecutive times, or relays those of a failed front end.</summary>
+    public sealed record Request(LamportTimestamp First, int Count = 1) : OrderMessage
+    {
+        public IEnumerable<LamportTimestamp> Timestamps() =>
+            Enumerable.Range(0, Count).Select(index => First with { Time = First.Time + index });
+    }
 
-    /// <summary>Whatever is taken here from now on has a later time.</summary>
-    /// <param name="Received">
-    /// For each front-end the time of its last request that is here, and so all before it.
-    /// </param>
-    public sealed record Seen(long Time, IReadOnlyList<long> Received) : OrderMessage;
+    /// <summary>Acknowledges all client requests in a <see cref="Request"/>.</summary>
+    /// <param name="Clock">The sender's logical clock.</param>
+    public sealed record Ack(long Clock, Request Received) : OrderMessage;
 
-    /// <summary>All that is here of a front-end that is gone was said before this.</summary>
-    public sealed record Gone(int Pid) : OrderMessage;
+    /// <summary>The sender has relayed all undelivered requests that it has from a failed front end.</summary>
+    public sealed record Flushed(int Failed) : OrderMessage;
+
+    /// <summary>The sender multicasts no more requests in this view.</summary>
+    public sealed record Closed : OrderMessage;
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Ordo.Systems.Machine;
 
 namespace Ordo.Olympics.Machine;
 
@@ -6,7 +7,7 @@ namespace Ordo.Olympics.Machine;
 /// <param name="Count">All requests so far.</param>
 /// <param name="Entries">Every hundredth of them, until a draw takes them.</param>
 /// <param name="Latest">Which front-ends took the last ones, the newest last.</param>
-internal sealed record Raffle(long Count, ImmutableList<Stamp> Entries, IReadOnlyList<int> Latest)
+internal sealed record Raffle(long Count, ImmutableList<LamportTimestamp> Entries, IReadOnlyList<int> Latest)
 {
     private const int Step = 100;
     private const int MostEntries = 10_000; // Where nobody draws; a draw every five seconds finds two thousand at full load.
@@ -15,7 +16,7 @@ internal sealed record Raffle(long Count, ImmutableList<Stamp> Entries, IReadOnl
     public static Raffle Empty { get; } = new(0, [], []);
 
     /// <summary>Without those that were in a draw.</summary>
-    public Raffle After(Stamp drawn) =>
+    public Raffle After(LamportTimestamp drawn) =>
         Entries.Count > 0 && Entries[0].CompareTo(drawn) <= 0
             ? this with
             {
@@ -24,7 +25,7 @@ internal sealed record Raffle(long Count, ImmutableList<Stamp> Entries, IReadOnl
             : this;
 
     /// <summary>With the next requests, of which each is known by its place among them.</summary>
-    public Raffle Take(int requests, Func<int, Stamp> at)
+    public Raffle Take(int requests, Func<int, LamportTimestamp> at)
     {
         var entries = Entries;
         for (var place = Step - 1 - (int)(Count % Step); place < requests; place += Step)
@@ -38,7 +39,7 @@ internal sealed record Raffle(long Count, ImmutableList<Stamp> Entries, IReadOnl
             entries.Count > MostEntries ? entries.RemoveRange(0, entries.Count - MostEntries) : entries,
             [
                 .. Latest.Skip(Latest.Count + shown - Shown),
-                .. Enumerable.Range(requests - shown, shown).Select(place => at(place).Pid),
+                .. Enumerable.Range(requests - shown, shown).Select(place => at(place).Sender),
             ]
         );
     }

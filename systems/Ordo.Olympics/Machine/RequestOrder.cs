@@ -1,50 +1,65 @@
+using Ordo.Systems.Machine;
+
 namespace Ordo.Olympics.Machine;
 
-/// <summary>One front-end's part in the order of all requests, while front-ends come and go.</summary>
-/// <remarks>There is a <see cref="TotalOrder"/> for each view of the group, one after the other.</remarks>
-/// <param name="self">Its number.</param>
-/// <param name="run">Another one each time that it starts.</param>
+/// <summary>One front end's part in the total order of all requests, while front ends join and fail.</summary>
+/// <remarks>Each view of the group has its own <see cref="TotalOrder"/>. Views are delivered in order.</remarks>
+/// <param name="self">The number of this front end.</param>
+/// <param name="run">A number that identifies this front end from its join until its removal.</param>
 internal sealed class RequestOrder(int self, long run)
 {
-    private const int MostEarly = 10_000; // Messages of a view that this front-end has not heard of; it does within milliseconds.
-    private const long TimesOfView = 1_000_000_000_000; // So no stamp ever comes again.
+    /// <summary>Each view has its own range of logical times, so that no timestamp is ever repeated.</summary>
+    public const long TimesPerView = 1_000_000_000_000;
+
+    /// <summary>Limits the messages that wait for their view, which usually arrives within milliseconds.</summary>
+    private const int MaxEarlyMessages = 100_000;
 
     private readonly SortedDictionary<long, (View View, TotalOrder Order)> _orders = [];
     private readonly List<(long From, long View, OrderMessage Message)> _early = [];
     private Group _group = new();
 
-    /// <summary>What every other front-end is to be told, in this order; cleared by whoever sends it.</summary>
+    /// <summary>The messages to send to every other front end, in order. The caller clears the list.</summary>
     public List<(long View, OrderMessage Message)> Outbox { get; } = [];
 
     /// <summary>
-    /// The requests in their order, since <see cref="Raffle"/> is known; cleared by whoever takes them.
+    /// The requests delivered since <see cref="Raffle"/> became known, in order. The caller clears the list.
     /// </summary>
-    public List<Stamp> Delivered { get; } = [];
+    public List<LamportTimestamp> Delivered { get; } = [];
 
-    /// <summary>Null until it is known what there was before this front-end came.</summary>
+    /// <summary>The raffle, or null until the views before this front end joined are complete.</summary>
     public Raffle? Raffle { get; private set; }
 
-    /// <summary>What the group must learn from this front-end; it may be submitted more than once.</summary>
+    /// <summary>The change to submit to the group, if any. Submitting it more than once is harmless.</summary>
     public GroupChange? Change =>
         Raffle is { } after && _orders.Count > 1 && _orders.First() is var (number, first) && first.Order.IsComplete
             ? new GroupChange.Complete(number, after)
             : null;
 
+    /// <summary>The number of requests that are not delivered yet.</summary>
+    public int HeldBackCount => _orders.Values.Sum(view => view.Order.HeldBackCount);
+
+    /// <summary>The first request that is not delivered yet, or null if there is none.</summary>
+    public LamportTimestamp? Head =>
+        _orders.Values.SelectMany(view => view.Order.HeldBack).Select(head => (LamportTimestamp?)head).FirstOrDefault();
+
+    /// <summary>Returns the value of the logical clocks at the start of a view.</summary>
+    public static long StartOf(long view) => view * TimesPerView;
+
     /// <summary>
-    /// Takes requests of clients, and gives the stamp of the first; null while this front-end is not in the group.
+    /// Multicasts client requests. Returns the first timestamp, or null if this front end is not in the group yet.
     /// </summary>
-    public Stamp? Submit(int count = 1)
+    public LamportTimestamp? Submit(int count = 1)
     {
-        var stamp = _orders.Count > 0 ? _orders.Last().Value.Order.Submit(count) : (Stamp?)null;
+        var stamp = _orders.Count > 0 ? _orders.Last().Value.Order.Submit(count) : (LamportTimestamp?)null;
         Collect();
         return stamp;
     }
 
-    /// <summary>Takes what another front-end says of a view.</summary>
-    /// <param name="from">Its run.</param>
+    /// <summary>Handles a message from another front end.</summary>
+    /// <param name="from">The run of the sender.</param>
     public void Receive(long from, long view, OrderMessage message)
     {
-        if (view > _group.Count && _early.Count < MostEarly)
+        if (view > _group.Count && _early.Count < MaxEarlyMessages)
         {
             _early.Add((from, view, message));
         }
@@ -59,7 +74,7 @@ internal sealed class RequestOrder(int self, long run)
         }
     }
 
-    /// <summary>Takes the group as it is now; some changes between may never have been seen.</summary>
+    /// <summary>Catches up with the current state of the group. Intermediate states may be skipped.</summary>
     public void Follow(Group group)
     {
         _group = group;
@@ -69,7 +84,7 @@ internal sealed class RequestOrder(int self, long run)
             )
         )
         {
-            _orders[view.Number] = (view, new TotalOrder([.. view.Members.Keys], self, view.Number * TimesOfView));
+            _orders[view.Number] = (view, new TotalOrder([.. view.Members.Keys], self, StartOf(view.Number)));
         }
 
         foreach (var (number, (view, order)) in _orders.ToList())
@@ -84,7 +99,7 @@ internal sealed class RequestOrder(int self, long run)
 
             foreach (var gone in view.Members.Where(member => !group.IsLiving(member)))
             {
-                order.Lose(gone.Key);
+                order.OnMemberFailed(gone.Key);
             }
 
             if (number != _orders.Last().Key)
@@ -99,17 +114,6 @@ internal sealed class RequestOrder(int self, long run)
         var early = _early.ToList();
         _early.Clear();
         early.ForEach(message => Receive(message.From, message.View, message.Message));
-    }
-
-    /// <summary>Says once what is here, after any number of messages.</summary>
-    public void Acknowledge()
-    {
-        foreach (var (_, order) in _orders.Values)
-        {
-            order.Acknowledge();
-        }
-
-        Collect();
     }
 
     private void Collect()

@@ -105,6 +105,11 @@ internal class Servers
         {
             case ServerChange.Beat(var self):
                 var before = All.GetValueOrDefault(self.Address);
+                if (Leader == self.Address && before?.Run != self.Run)
+                {
+                    Leader = null; // The leader has restarted, and its new process has won no election.
+                }
+
                 All[self.Address] = self with
                 {
                     Clients = before?.Run == self.Run ? before.Clients : 0,
@@ -129,7 +134,6 @@ internal class Servers
                 IsElecting = false;
                 return null;
             case ServerChange.Elect(var leader) when All.TryGetValue(leader, out var elected) && !elected.IsSilent:
-                IsElecting = false;
                 return Leader = leader;
             case ServerChange.Listen(var client, var game, var by):
                 return Listen(client, game, by);

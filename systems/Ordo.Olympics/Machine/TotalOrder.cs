@@ -1,143 +1,131 @@
+using Ordo.Systems.Machine;
+
 namespace Ordo.Olympics.Machine;
 
-/// <summary>Brings the requests of some front-ends into one order, the same on each, whoever of them dies.</summary>
+/// <summary>Lamport's totally ordered multicast within one view, extended to tolerate crashes.</summary>
 /// <remarks>
-/// Lamport's multicast (specs/s10 §9): a request is delivered when nothing can come before it. Here it also waits until
-/// every living front-end has it, so that none is delivered and then lost with its taker; and when one dies, the others
-/// tell each other what they have of it before they go on. It is for those front-ends only: <see cref="RequestOrder"/>
-/// has another one as soon as somebody comes.
+/// <para>
+/// <see cref="TotallyOrderedMulticast{T}"/> decides the order. It would wait forever for a member that has crashed, so
+/// this class adds the flush protocol of virtual synchrony (Birman and Joseph, "Reliable Communication in the Presence
+/// of Failures", 1987). The last requests of a failed member may have reached only some survivors. Each survivor
+/// therefore relays the undelivered requests that it has from failed members, and then sends
+/// <see cref="OrderMessage.Flushed"/>. Delivery pauses until every survivor has done so. Delivered requests need no
+/// relay, because every member has acknowledged them.
+/// </para>
+/// <para>Members never join a view. <see cref="RequestOrder"/> closes the view and starts the next one instead.</para>
 /// </remarks>
-/// <param name="members">The numbers of the front-ends.</param>
-/// <param name="self">The number of this one.</param>
-/// <param name="start">The time before the first request.</param>
+/// <param name="members">The numbers of the front ends in the view.</param>
+/// <param name="self">The number of this front end.</param>
+/// <param name="start">The initial value of the logical clock.</param>
 internal sealed class TotalOrder(IReadOnlyCollection<int> members, int self, long start = 0)
 {
-    private const long Never = long.MaxValue; // The time of the next request where there will be none.
+    /// <summary>The raffle needs only the timestamp of a request, so the payload is empty.</summary>
+    private readonly TotallyOrderedMulticast<ValueTuple> _multicast = new(members, self, new(start, [], []));
 
-    private readonly SortedSet<Stamp> _waiting = [];
-    private readonly long[] _received = new long[members.Max() + 1];
-    private readonly long[] _heard = new long[members.Max() + 1];
-    private readonly IReadOnlyList<long>[] _has =
-    [
-        .. Enumerable.Repeat(new long[members.Max() + 1], members.Max() + 1),
-    ];
-    private readonly HashSet<int> _gone = [];
-    private readonly HashSet<(int Gone, int By)> _told = [];
-    private long _clock = start;
-    private bool _isClosed;
-    private bool _owesWord;
+    private readonly HashSet<int> _failed = [];
+    private readonly HashSet<(int Failed, int By)> _flushed = [];
+    private readonly HashSet<int> _closed = [];
 
-    /// <summary>What every other front-end is to be told, in this order; cleared by whoever sends it.</summary>
+    /// <summary>The messages to send to every other front end, in order. The caller clears the list.</summary>
     public List<OrderMessage> Outbox { get; } = [];
 
-    /// <summary>The requests in their order; cleared by whoever takes them.</summary>
-    public List<Stamp> Delivered { get; } = [];
+    /// <summary>The delivered requests, in order. The caller clears the list.</summary>
+    public List<LamportTimestamp> Delivered { get; } = [];
 
-    /// <summary>Whether all is delivered that any of them has taken or will take.</summary>
-    public bool IsComplete =>
-        _isClosed && _waiting.Count == 0 && Others.All(other => _heard[other] == Never && HasToldAll(other));
+    /// <summary>The requests that are not delivered yet, in order.</summary>
+    public IEnumerable<LamportTimestamp> HeldBack => _multicast.HoldBackQueue.Select(message => message.Timestamp);
 
-    private IEnumerable<int> Others => members.Where(member => member != self && !_gone.Contains(member));
+    public int HeldBackCount => _multicast.HoldBackQueue.Count;
 
-    /// <summary>Takes requests of clients, and gives the stamp of the first.</summary>
-    public Stamp Submit(int count = 1)
+    /// <summary>Whether every request of this view has been delivered here, and no more can follow.</summary>
+    public bool IsComplete => HeldBackCount == 0 && IsFlushed && Survivors.All(_closed.Contains);
+
+    private IEnumerable<int> Survivors => members.Where(member => !_failed.Contains(member));
+
+    private bool IsFlushed => _failed.All(failed => Survivors.All(member => _flushed.Contains((failed, member))));
+
+    /// <summary>Multicasts client requests, and returns the timestamp of the first.</summary>
+    public LamportTimestamp Submit(int count = 1)
     {
-        var stamp = new Stamp(_clock + 1, self);
-        _clock += count;
-        Add(stamp, count);
-        Outbox.Add(new OrderMessage.Request(stamp, count));
+        var first = _multicast.Multicast(default).Timestamp;
+        for (var index = 1; index < count; index++)
+        {
+            _multicast.Multicast(default);
+        }
+
+        Outbox.Add(new OrderMessage.Request(first, count));
         Deliver();
-        return stamp;
+        return first;
     }
 
-    /// <summary>Takes what another front-end says.</summary>
+    /// <summary>Handles a message from a member that has not been reported as failed.</summary>
     public void Receive(int from, OrderMessage message)
     {
         switch (message)
         {
-            case OrderMessage.Request(var stamp, var count):
-                var last = stamp.Time + count - 1;
-                _heard[from] = stamp.Pid == from ? last : _heard[from];
-                _clock = Math.Max(_clock, last);
-                Add(stamp, count);
-                _owesWord = true;
+            case OrderMessage.Request request:
+                foreach (var timestamp in request.Timestamps())
+                {
+                    _multicast.ReceiveMessage(new MulticastMessage<ValueTuple>(timestamp, default));
+                }
+
+                Outbox.Add(new OrderMessage.Ack(_multicast.Clock, request));
                 break;
-            case OrderMessage.Seen(var time, var received):
-                _heard[from] = time;
-                _has[from] = received;
-                _clock = time == Never ? _clock : Math.Max(_clock, time);
+            case OrderMessage.Ack(var clock, var received):
+                _multicast.ReceiveAck(new MulticastAck(from, clock, received.Timestamps().Last()));
                 break;
-            case OrderMessage.Gone(var pid):
-                _told.Add((pid, from));
+            case OrderMessage.Flushed(var failed):
+                _flushed.Add((failed, from));
+                break;
+            case OrderMessage.Closed:
+                _closed.Add(from);
                 break;
         }
 
         Deliver();
     }
 
-    /// <summary>A front-end is out, and nothing that comes from it is taken any more.</summary>
-    public void Lose(int pid)
+    /// <summary>Removes a failed member and starts the flush. The caller discards its later messages.</summary>
+    public void OnMemberFailed(int member)
     {
-        if (_gone.Add(pid))
+        if (!_failed.Add(member))
         {
-            Outbox.AddRange(
-                _waiting.Where(stamp => _gone.Contains(stamp.Pid)).Select(stamp => new OrderMessage.Request(stamp))
-            );
-            Outbox.Add(new OrderMessage.Gone(pid));
-            _owesWord = true;
-            Deliver();
+            return;
         }
+
+        _multicast.RemoveMember(member);
+
+        // This includes members that failed earlier, because this one may have relayed their requests only to us.
+        var orphans = HeldBack.Where(timestamp => _failed.Contains(timestamp.Sender));
+        Outbox.AddRange(orphans.Select(timestamp => new OrderMessage.Request(timestamp)));
+        Outbox.Add(new OrderMessage.Flushed(member));
+        _flushed.Add((member, self));
+        Deliver();
     }
 
-    /// <summary>No request is taken here any more.</summary>
+    /// <summary>Announces that this front end submits no more requests in this view.</summary>
     public void Close()
     {
-        _owesWord |= !_isClosed;
-        _isClosed = true;
-    }
-
-    /// <summary>Somebody has found it complete: then everybody has all of it, though not everybody knows.</summary>
-    public void Complete()
-    {
-        Delivered.AddRange(_waiting);
-        _waiting.Clear();
-    }
-
-    /// <summary>Says once what is here, after any number of messages: that covers all of them.</summary>
-    public void Acknowledge()
-    {
-        if (_owesWord)
+        if (_closed.Add(self))
         {
-            _owesWord = false;
-            Outbox.Add(new OrderMessage.Seen(_isClosed ? Never : _clock, [.. _received]));
+            Outbox.Add(new OrderMessage.Closed());
         }
     }
 
-    /// <summary>What one front-end took comes in its order, so the last one tells of all before it.</summary>
-    private void Add(Stamp first, int count)
-    {
-        for (var time = Math.Max(first.Time, _received[first.Pid] + 1); time < first.Time + count; time++)
-        {
-            _received[first.Pid] = time;
-            _waiting.Add(first with { Time = time });
-        }
-    }
+    /// <summary>Ends the view after another member has found it complete.</summary>
+    /// <remarks>That member has seen every acknowledgment, so all remaining requests are in the queue here.</remarks>
+    public void Complete() => Delivered.AddRange(HeldBack);
 
     private void Deliver()
     {
-        while (_waiting.Count > 0 && IsNext(_waiting.Min))
+        if (!IsFlushed)
         {
-            Delivered.Add(_waiting.Min);
-            _waiting.Remove(_waiting.Min);
+            return;
+        }
+
+        while (_multicast.TryDeliver(out var message))
+        {
+            Delivered.Add(message.Timestamp);
         }
     }
-
-    private bool IsNext(Stamp stamp) =>
-        Others.All(other =>
-            _heard[other] >= stamp.Time
-            && (stamp.Pid == other || _has[other][stamp.Pid] >= stamp.Time)
-            && HasToldAll(other)
-        );
-
-    private bool HasToldAll(int other) => _gone.All(pid => _told.Contains((pid, other)));
 }

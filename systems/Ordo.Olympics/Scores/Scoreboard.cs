@@ -16,7 +16,21 @@ internal enum ChangeKind
 
 /// <summary>New scores of an event, or more medals of a team.</summary>
 /// <param name="Row">The event or the team.</param>
-internal sealed record Change(string Row, IReadOnlyDictionary<string, Mark> Marks, ChangeKind Kind = ChangeKind.Set);
+internal sealed record Change(string Row, IReadOnlyDictionary<string, Mark> Marks, ChangeKind Kind = ChangeKind.Set)
+{
+    /// <summary>Returns a copy of a row with this change applied. A row that was never written is null.</summary>
+    public IReadOnlyDictionary<string, Mark> ApplyTo(IReadOnlyDictionary<string, Mark>? row)
+    {
+        var changed = row?.ToDictionary() ?? [];
+        foreach (var (column, mark) in Marks)
+        {
+            var previous = Kind == ChangeKind.Add ? changed.GetValueOrDefault(column)?.Value ?? 0 : 0;
+            changed[column] = mark with { Value = Math.Min(previous + mark.Value, Games.MaxScore) };
+        }
+
+        return changed;
+    }
+}
 
 /// <summary>All scores and medals, the same on every server: a row for each event and each team.</summary>
 internal sealed class Scoreboard : IReplicated<Change, bool>
@@ -29,13 +43,23 @@ internal sealed class Scoreboard : IReplicated<Change, bool>
     /// <summary>The last change of any kind.</summary>
     public Change? Newest { get; set; }
 
-    /// <summary>How often a score was set.</summary>
+    /// <summary>The number of the last update in <see cref="Latest"/>. Updates are numbered consecutively.</summary>
     public long Sets { get; set; }
 
     /// <summary>The last scores that were set, the newest last.</summary>
     public List<Change> Latest { get; init; } = [];
 
-    /// <summary>Gives whether anything changed.</summary>
+    /// <summary>Returns a copy that later changes do not affect.</summary>
+    public Scoreboard Copy() =>
+        new()
+        {
+            Rows = new(Rows),
+            Newest = Newest,
+            Sets = Sets,
+            Latest = [.. Latest],
+        };
+
+    /// <summary>Returns whether anything changed.</summary>
     public bool Apply(Change command)
     {
         if (command.Kind == ChangeKind.SetIfNew && Rows.ContainsKey(command.Row))
@@ -43,19 +67,8 @@ internal sealed class Scoreboard : IReplicated<Change, bool>
             return false;
         }
 
-        var row = new Dictionary<string, Mark>(Rows.GetValueOrDefault(command.Row, new Dictionary<string, Mark>()));
-        foreach (var (column, mark) in command.Marks)
-        {
-            row[column] =
-                command.Kind == ChangeKind.Add
-                    ? mark with
-                    {
-                        Value = mark.Value + (row.GetValueOrDefault(column)?.Value ?? 0),
-                    }
-                    : mark;
-        }
-
-        (Rows[command.Row], Newest) = (row, command);
+        Rows[command.Row] = command.ApplyTo(Rows.GetValueOrDefault(command.Row));
+        Newest = command;
         if (command.Kind == ChangeKind.Set)
         {
             Sets++;

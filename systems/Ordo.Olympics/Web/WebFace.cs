@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
-using Ordo.Client;
 using Ordo.Hosting;
 using Ordo.Olympics.Faces;
+using Ordo.Olympics.Machine;
 using Ordo.Olympics.Scores;
 
 namespace Ordo.Olympics.Web;
@@ -14,7 +14,7 @@ namespace Ordo.Olympics.Web;
 /// Ends a server or starts it again (<see cref="LocalSet"/>); null where that is nobody's business.
 /// </param>
 internal sealed class WebFace(
-    IReplica<Scoreboard> board,
+    IScoreStore store,
     Registry registry,
     OrderLoop order,
     TimeProvider time,
@@ -38,6 +38,9 @@ internal sealed class WebFace(
     private string _picture = "";
     private string _version = "";
     private long _at;
+    private Task _refreshing = Task.CompletedTask;
+    private volatile Scoreboard _board = new();
+    private volatile string? _storeError;
 
     /// <summary>Returns whether a request is for one of the static files of the pages.</summary>
     public static bool IsPageFile(HttpRequest request) =>
@@ -98,6 +101,12 @@ internal sealed class WebFace(
         {
             if (_at == 0 || time.GetElapsedTime(_at) >= Pace)
             {
+                // The page must get its response even while the database hangs, so nothing waits for this.
+                if (_refreshing.IsCompleted)
+                {
+                    _refreshing = RefreshBoardAsync();
+                }
+
                 _picture = JsonSerializer.Serialize(Draw(), JsonSerializerOptions.Web);
                 _version = $"{_picture.GetHashCode(StringComparison.Ordinal):x8}";
                 _at = time.GetTimestamp();
@@ -107,15 +116,30 @@ internal sealed class WebFace(
         }
     }
 
+    private async Task RefreshBoardAsync()
+    {
+        try
+        {
+            _board = await store.ReadBoardAsync();
+            _storeError = null;
+        }
+        catch (RequestException error)
+        {
+            _storeError = error.Message;
+        }
+    }
+
     private object Draw()
     {
         var (taken, winners) = order.Log;
         var agreed = order.Raffle;
-        var (rows, newest) = board.Read(state => (state.Rows.ToDictionary(), state.Newest));
-        var (servers, leader) = registry.Read(all => (Machine.Servers.InOrder(all.All.Values).ToList(), all.Leader));
+        var board = _board;
+        var (rows, newest) = (board.Rows, board.Newest);
+        var (servers, leader) = registry.Read(all => (Servers.InOrder(all.All.Values).ToList(), all.Leader));
         return new
         {
             registry.IsCurrent,
+            StoreError = _storeError,
             HasButtons = control is not null,
             Medals = Games.Teams.ToDictionary(
                 team => team,

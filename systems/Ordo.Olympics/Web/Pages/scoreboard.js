@@ -131,6 +131,8 @@ const show = next => {
   showServers();
   showOrders();
   byId('stale').hidden = picture.isCurrent;
+  byId('store-error').hidden = !picture.storeError;
+  say(byId('store-error'), picture.storeError ?? '');
   say(byId('winners'), picture.winners.length > 0 ? `Every 100th request may win. The last winners: ${picture.winners.join(' ')}` : 'Every 100th request may win. No winner yet.');
 };
 

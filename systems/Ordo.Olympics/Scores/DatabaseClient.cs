@@ -1,0 +1,68 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Ordo.Olympics.Faces;
+using Ordo.Olympics.Machine;
+
+namespace Ordo.Olympics.Scores;
+
+/// <summary>The store of a front end with <c>--store files</c>: every operation is a call to the database.</summary>
+/// <param name="database">The address of the database server.</param>
+/// <param name="secret">The secret of Cacofonix, which the database checks again.</param>
+internal sealed class DatabaseClient(string database, string secret) : IScoreStore, IDisposable
+{
+    private const double TimeoutSeconds = 10;
+
+    private readonly Peers _peers = new(TimeoutSeconds);
+
+    public async ValueTask<IReadOnlyDictionary<string, Mark>?> ReadAsync(string row)
+    {
+        var (method, values) = Games.Teams.Contains(row)
+            ? ("query_medal_tally_by_team", "medals")
+            : ("query_score_by_game", "scores");
+        var response = await CallAsync(isWrite: false, method, row);
+        var file = ScoreFile.All.First(file => file.Row == row);
+        return file.ParseRow(response[values], response["time"]) ?? throw InvalidResponse();
+    }
+
+    public Task WriteAsync(Change change)
+    {
+        if (change.Kind == ChangeKind.Add)
+        {
+            var (medal, mark) = change.Marks.Single();
+            return CallAsync(isWrite: true, "increment_medal_tally", change.Row, medal, secret, mark.Time!);
+        }
+
+        var (rome, gaul) = (change.Marks["Rome"], change.Marks["Gaul"]);
+        string[] call = ["update_score_by_game", change.Row, $"{rome.Value}", $"{gaul.Value}", secret, rome.Time!];
+        return CallAsync(isWrite: true, call);
+    }
+
+    public async ValueTask<Scoreboard> ReadBoardAsync()
+    {
+        var response = await CallAsync(isWrite: false, "query_board");
+        try
+        {
+            return JsonSerializer.Deserialize<Scoreboard>($"{response["board"]}") ?? throw InvalidResponse();
+        }
+        catch (JsonException)
+        {
+            throw InvalidResponse();
+        }
+    }
+
+    public void Dispose() => _peers.Dispose();
+
+    private async Task<JsonObject> CallAsync(bool isWrite, params string[] call)
+    {
+        var response = await _peers.AskAsync(database, string.Join('/', call.Select(Uri.EscapeDataString)));
+        if (response is null)
+        {
+            var advice = isWrite ? "The outcome is unknown. Read the value before you retry." : "Try again later.";
+            throw new RequestException($"The database at {database} did not respond. {advice}");
+        }
+
+        return Peers.IsSuccess(response) ? response : throw new RequestException($"{response["message"]}");
+    }
+
+    private RequestException InvalidResponse() => new($"The database at {database} sent an invalid response.");
+}

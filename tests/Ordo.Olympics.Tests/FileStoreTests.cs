@@ -1,0 +1,153 @@
+using System.Text;
+using Ordo.CommandLine;
+using Ordo.Machine;
+using Ordo.Olympics.Machine;
+using Ordo.Olympics.Scores;
+using Ordo.Storage;
+
+namespace Ordo.Olympics.Tests;
+
+public sealed class FileStoreTests
+{
+    private readonly MemoryDisk _disk = new();
+
+    [Fact]
+    public async Task An_update_is_in_its_own_file_when_it_is_acknowledged()
+    {
+        using var store = Open(_disk);
+        await store.WriteAsync(Medal("Gaul"));
+
+        Assert.Equal(["Gaul_medal.json"], _disk.List().Where(name => name != StorageLock.FileName));
+        Assert.Equal(
+            """[{"Bronze":0,"Silver":0,"Gold":1},{"Bronze":0,"Silver":0,"Gold":"5.000000"}]""",
+            Encoding.UTF8.GetString(_disk.ContentOf("Gaul_medal.json"))
+        );
+    }
+
+    [Fact]
+    public async Task Concurrent_increments_are_all_counted_and_loaded_at_the_next_start()
+    {
+        using (var store = Open(_disk))
+        {
+            await Task.WhenAll(Enumerable.Range(0, 1000).Select(_ => Task.Run(() => store.WriteAsync(Medal("Gaul")))));
+            Assert.Equal(1000, await GoldAsync(store, "Gaul"));
+        }
+
+        using var restarted = Open(_disk);
+        Assert.Equal(1000, await GoldAsync(restarted, "Gaul"));
+        Assert.Equal(1000, (await restarted.ReadBoardAsync()).Rows["Gaul"]["Gold"].Value);
+    }
+
+    [Fact]
+    public async Task A_power_failure_at_any_point_loses_no_acknowledged_update()
+    {
+        foreach (var seed in TestSeed.Range(0, 200))
+        {
+            var (disk, random) = (new MemoryDisk(), new SeededRandom(seed));
+            var acknowledged = 0;
+            using (var store = Open(disk))
+            {
+                disk.FailAllAfter(random.Below(20));
+                await Assert.ThrowsAsync<RequestException>(async () =>
+                {
+                    for (; acknowledged < 100; acknowledged++)
+                    {
+                        await store.WriteAsync(Medal("Gaul"));
+                    }
+                });
+                Assert.Equal(acknowledged, await GoldAsync(store, "Gaul"));
+                disk.Crash(random);
+            }
+
+            using var restarted = Open(disk);
+            var recovered = await GoldAsync(restarted, "Gaul");
+            Assert.True(recovered - acknowledged is 0 or 1, $"Seed {seed}: found {recovered} of {acknowledged}.");
+            await restarted.WriteAsync(Medal("Gaul"));
+        }
+    }
+
+    [Fact]
+    public async Task A_slow_write_delays_neither_reads_nor_writes_to_other_files()
+    {
+        var disk = new PausingDisk(_disk, "Gaul_medal.json");
+        using var store = Open(disk);
+        var slowWrite = store.WriteAsync(Medal("Gaul"));
+        await disk.Paused.Task;
+
+        await store.WriteAsync(Medal("Rome"));
+        Assert.Equal((0, 1), (await GoldAsync(store, "Gaul"), await GoldAsync(store, "Rome")));
+        Assert.False(slowWrite.IsCompleted);
+
+        disk.Resume.SetResult();
+        await slowWrite;
+        Assert.Equal(1, await GoldAsync(store, "Gaul"));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("{bad")]
+    [InlineData("[]")]
+    [InlineData("[1,2]")]
+    [InlineData("""[{"Gaul":"many","Rome":3},{"Gaul":0,"Rome":0}]""")]
+    [InlineData("""[{"Gaul":-1,"Rome":3},{"Gaul":0,"Rome":0}]""")]
+    [InlineData("""[{"Gaul":1,"Rome":3},{"Gaul":"yesterday","Rome":0}]""")]
+    [InlineData("""[{"Gaul":1,"Gaul":3},{"Gaul":0,"Rome":0}]""")]
+    public void An_invalid_file_is_rejected_by_name(string content)
+    {
+        _disk.Plant("Luge_score.json", Encoding.UTF8.GetBytes(content));
+        var error = Assert.Throws<CommandException>(() => Open(_disk));
+        Assert.Contains("Luge_score.json", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_second_database_cannot_use_the_same_directory()
+    {
+        using var folder = new TemporaryFolder();
+        using var first = FileStore.Open(folder.Path);
+        var error = Assert.Throws<CommandException>(() => FileStore.Open(folder.Path));
+        Assert.Contains("in use by another database", error.Message, StringComparison.Ordinal);
+    }
+
+    private static FileStore Open(IDisk disk) => new(disk, TimeProvider.System);
+
+    private static Change Medal(string team) =>
+        new(team, new Dictionary<string, Mark> { ["Gold"] = new(1, "5.000000") }, ChangeKind.Add);
+
+    private static async Task<long> GoldAsync(FileStore store, string team) =>
+        (await store.ReadAsync(team))?["Gold"].Value ?? 0;
+
+    /// <summary>Blocks the rename that replaces one file, until the test resumes it.</summary>
+    private sealed class PausingDisk(IDisk disk, string pausedFile) : IDisk
+    {
+        public TaskCompletionSource Paused { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource Resume { get; } = new();
+
+        public long FreeBytes => disk.FreeBytes;
+
+        public void Rename(string from, string to)
+        {
+            if (to == pausedFile)
+            {
+                Paused.SetResult();
+                Resume.Task.Wait(Until.Limit);
+            }
+
+            disk.Rename(from, to);
+        }
+
+        public IReadOnlyList<string> List() => disk.List();
+
+        public IDiskFile Create(string name) => disk.Create(name);
+
+        public IDiskFile Open(string name, FileAccess access = FileAccess.ReadWrite) => disk.Open(name, access);
+
+        public void Delete(string name) => disk.Delete(name);
+
+        public void SetAside(string name, string folder) => disk.SetAside(name, folder);
+
+        public void FlushDirectory() => disk.FlushDirectory();
+
+        public IDisposable? TryLock(string name) => disk.TryLock(name);
+    }
+}
