@@ -27,9 +27,6 @@ public sealed class ClusterOptions
             "A member of a running cluster that keeps it, instead of members of its own."
         );
 
-    public Option<bool> Processes { get; } =
-        new("--processes") { Description = "Run each server in a process of its own, so that any can be killed." };
-
     /// <summary>Uses the running cluster that is named, or starts a member of the system's own.</summary>
     /// <param name="directory">The member's directory below the system's; empty for a system with one member.</param>
     /// <exception cref="CommandException">The directory is in use or cannot be used, or a port is taken.</exception>
@@ -50,8 +47,4 @@ public sealed class ClusterOptions
                 },
                 cancellation
             );
-
-    /// <summary>The words that lead a child to the same data, or to the same cluster.</summary>
-    public IEnumerable<string> WordsFor(ParseResult parsed) =>
-        parsed.GetValue(Server) is { } member ? [Server.Name, $"{member}"] : [Data.Name, parsed.GetRequiredValue(Data)];
 }
