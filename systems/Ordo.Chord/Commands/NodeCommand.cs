@@ -7,7 +7,7 @@ using Ordo.Hosting;
 
 namespace Ordo.Chord.Commands;
 
-/// <summary><c>ordo chord node</c>: one node, in a registry's ring or in one without (specs/s08 §6).</summary>
+/// <summary><c>ordo chord node</c>: one node, in a registry's ring or in one without.</summary>
 internal static class NodeCommand
 {
     private const int MaxReplicas = 16;

@@ -131,7 +131,7 @@ internal static class RingCodec
                 };
                 break;
             case Hold hold:
-                wire.Hold = new Wire.Hold { Entries = { hold.Entries.Select(ToWire) } };
+                wire.Hold = new Wire.Hold { Entries = { hold.Entries.Select(ToWire) }, IsHandover = hold.IsHandover };
                 if (hold.ChargeFrom is { } from)
                 {
                     wire.Hold.ChargeFrom = ToWire(from);
@@ -202,6 +202,7 @@ internal static class RingCodec
                     Newer = { held.Newer.Select(ToWire) },
                     RangeStart = ToWire(held.RangeStart),
                     IsFull = held.IsFull,
+                    MustKeep = held.MustKeep,
                 };
                 break;
             case Fetched fetched:
@@ -356,13 +357,15 @@ internal static class RingCodec
                 Wire.Envelope.MessageOneofCase.Hold => new Hold(
                     wire.Number,
                     Entries(wire.Hold.Entries),
-                    wire.Hold.HasChargeFrom ? Id(wire.Hold.ChargeFrom) : null
+                    wire.Hold.HasChargeFrom ? Id(wire.Hold.ChargeFrom) : null,
+                    wire.Hold.IsHandover
                 ),
                 Wire.Envelope.MessageOneofCase.Held => new Held(
                     wire.Number,
                     Entries(wire.Held.Newer),
                     Id(wire.Held.RangeStart),
-                    wire.Held.IsFull
+                    wire.Held.IsFull,
+                    wire.Held.MustKeep
                 ),
                 Wire.Envelope.MessageOneofCase.Fetch => new Fetch(wire.Number, List(wire.Fetch.Names, Name)),
                 Wire.Envelope.MessageOneofCase.FetchRange => new FetchRange(

@@ -7,15 +7,15 @@ using Ordo.Machine;
 
 namespace Ordo.Chord.Machine;
 
-/// <summary>One node of a ring as a machine, without a clock, a thread or a socket.</summary>
+/// <summary>One Chord node as a pure state machine, without a clock, a thread or a socket.</summary>
 /// <remarks>
-/// Messages, ticks and clients' operations go in; <see cref="Outbox"/> says what is to be sent and which operations
-/// ended. Whoever drives it makes one call at a time and takes the outbox after each.
+/// The inputs are messages, timer ticks and client operations. The host makes one call at a time and empties the
+/// <see cref="Outbox"/> after each. This class only dispatches; the algorithm is in <see cref="ChordProtocol"/>.
 /// </remarks>
 internal sealed class ChordNode
 {
-    /// <summary>How many nearer nodes one step of a lookup tells: some of them may be dead.</summary>
-    private const int MaxCloser = 4;
+    /// <summary>How many stabilization rounds pass between two searches for lost parts of the ring.</summary>
+    private const int RoundsPerMerge = 8;
 
     private readonly NodeContext _node;
     private readonly Questions _questions;
@@ -23,13 +23,11 @@ internal sealed class ChordNode
     private readonly KeyRange _range;
     private readonly KeyStore _store;
     private readonly Membership _membership;
-    private readonly Joining _joining;
-    private readonly FingerUpkeep _fingers;
+    private readonly ChordProtocol _protocol;
     private readonly Replication _replication;
     private readonly OwnedKeys _owned;
     private readonly OperationDesk _desk;
     private readonly Departure _departure;
-    private readonly List<NodeRef> _closer = [];
     private Instant _nextStabilize = Instant.Forever;
     private Instant _nextFinger = Instant.Forever;
     private Instant _nextSync = Instant.Forever;
@@ -48,25 +46,24 @@ internal sealed class ChordNode
         _table = new RoutingTable(options, self);
         _range = new KeyRange(_node);
         _store = new KeyStore(options.TombstoneRetention);
-        _membership = new Membership(_node, _questions, _table, _range);
-        _joining = new Joining(_node, _questions, _membership, _store) { OnFailure = JoinFailed };
-        _fingers = new FingerUpkeep(_node, _questions, _table);
-        _replication = new Replication(_node, _questions, _table, _membership, _range, _store) { Own = OwnStepTo };
+        _membership = new Membership(_node, _table, _range);
+        _protocol = new ChordProtocol(_node, _questions, _table, _membership, _range, _store);
+        _protocol.OnJoinFailed = JoinFailed;
+        _replication = new Replication(_node, _questions, _table, _membership, _protocol, _range, _store);
         _owned = new OwnedKeys(_node, _questions, _membership, _replication, _range, _store);
-        _desk = new OperationDesk(_node, _questions, _table, _membership, _range, _owned) { Own = OwnStepTo };
+        _desk = new OperationDesk(_node, _table, _membership, _protocol, _range, _owned);
         _departure = new Departure(_node, _questions, _table, _membership, _range, _store);
         _owned.OnMoved = _desk.Route;
         _owned.OnOutcome = _desk.Tell;
-        _questions.OnSilence = _membership.Drop;
-        _questions.OnOutside = _membership.Distrust;
+        _questions.OnSilence = _membership.OnUnresponsive;
+        _questions.OnOutside = _membership.OnNotOnRing;
     }
 
     public NodeRef Self => _node.Self;
 
-    /// <summary>How the ring is kept.</summary>
     public ChordOptions Options => _node.Options;
 
-    /// <summary>What is to be done; cleared by whoever took it.</summary>
+    /// <summary>The messages to send and the operations that have ended.</summary>
     public Outbox Outbox => _node.Outbox;
 
     public Standing Standing => _membership.Standing;
@@ -77,16 +74,25 @@ internal sealed class ChordNode
 
     public KeyStore Store => _store;
 
-    /// <summary>Why the last try to join failed; null when none did.</summary>
+    /// <summary>Why the last attempt to join failed, or null if none has.</summary>
     public string? JoinProblem { get; private set; }
 
-    /// <summary>When <see cref="Tick"/> has something to do, if nothing else happens.</summary>
-    public Instant NextTick =>
-        Instant.Min(
-            Instant.Min(_nextStabilize, _nextFinger),
-            Instant.Min(Instant.Min(_nextSync, _joinAgain), Instant.Min(_questions.NextDue, _desk.NextDue))
-        );
+    /// <summary>Why this node left without handing its keys over, or null if it did not.</summary>
+    public string? LeaveProblem => _departure.Problem;
 
+    /// <summary>When <see cref="Tick"/> must be called next.</summary>
+    public Instant NextTick
+    {
+        get
+        {
+            var periodic = Instant.Min(_nextStabilize, Instant.Min(_nextFinger, _nextSync));
+            var membership = Instant.Min(_joinAgain, _departure.NextDue);
+            var timeouts = Instant.Min(_questions.NextDue, _desk.NextDue);
+            return Instant.Min(periodic, Instant.Min(membership, timeouts));
+        }
+    }
+
+    /// <summary>Starts a new ring that consists of this node.</summary>
     public void Create(Instant now)
     {
         _node.Now = now;
@@ -95,11 +101,8 @@ internal sealed class ChordNode
         Settle();
     }
 
-    /// <summary>
-    /// Stands at once where a whole ring has this node, its keys still to come: for rings that are built and not grown.
-    /// </summary>
-    /// <param name="predecessor">The node before this one; null when it is alone.</param>
-    /// <param name="successors">The nodes behind it, in order.</param>
+    /// <summary>Takes a position in a precomputed ring. Experiments use this to avoid thousands of joins.</summary>
+    /// <param name="predecessor">The predecessor, or null if this node is alone.</param>
     public void Place(
         Instant now,
         NodeRef? predecessor,
@@ -113,22 +116,20 @@ internal sealed class ChordNode
         Settle();
     }
 
-    /// <summary>Joins the ring that some node is on; tried again until it succeeds.</summary>
+    /// <summary>Joins the ring that another node belongs to, and retries until that succeeds.</summary>
     public void Join(Instant now, NodeRef through)
     {
         _node.Now = now;
         _through = through;
-        _joining.Start(through);
+        _protocol.Join(through);
         Settle();
     }
 
-    /// <summary>
-    /// Takes the table of a registry: at first to come onto the ring, later to stay on it.
-    /// </summary>
-    /// <param name="predecessor">The node before this one; null when it is alone.</param>
+    /// <summary>Applies the registry's table. The first call makes this node a member of the ring.</summary>
+    /// <param name="predecessor">The predecessor, or null if this node is alone.</param>
     /// <param name="all">All other nodes, in any order.</param>
-    /// <param name="classic">Which addresses speak the classic protocol only.</param>
-    /// <param name="silent">Others that the table has and that have never answered.</param>
+    /// <param name="classic">The addresses that speak only the classic protocol.</param>
+    /// <param name="silent">Further registered nodes that have never responded.</param>
     public void Install(
         Instant now,
         NodeRef? predecessor,
@@ -143,22 +144,23 @@ internal sealed class ChordNode
         var isFirst = _membership.Standing == Standing.Outside;
         if (isFirst)
         {
-            // Not alone yet: what the others hold of its range is to be heard first.
+            // Counting this as a message keeps the node from taking over the ring before the others can respond.
             _membership.Standing = Standing.Member;
-            _membership.Hear();
+            _membership.OnMessageReceived();
             Begin();
         }
 
+        var hadNoSuccessor = _table.Successors.Count == 0;
         _membership.Install(predecessor, all, silent);
-        if (isFirst)
+        if (hadNoSuccessor)
         {
-            _membership.NotifySuccessor();
+            _protocol.Notify();
         }
 
         Settle();
     }
 
-    /// <summary>Takes entries that a classic node handed over.</summary>
+    /// <summary>Stores entries that a classic node handed over.</summary>
     public void Take(Instant now, IReadOnlyList<Entry> entries)
     {
         _node.Now = now;
@@ -170,12 +172,11 @@ internal sealed class ChordNode
         Settle();
     }
 
-    /// <summary>Gives entries to a classic node for good.</summary>
+    /// <summary>Deletes an entry that was handed over to a classic node.</summary>
     public void Drop(Entry entry) => _store.Drop(entry);
 
-    /// <summary>
-    /// Begins an operation for a client; its outcome appears in the outbox with the number that is returned.
-    /// </summary>
+    /// <summary>Starts a client's operation.</summary>
+    /// <returns>The number that its outcome will have in the outbox.</returns>
     public ulong Submit(Instant now, OperationKind kind, string key, string? text = null)
     {
         _node.Now = now;
@@ -184,30 +185,35 @@ internal sealed class ChordNode
         return number;
     }
 
-    /// <summary>Looks a place up step by step, for whoever wants to see the way.</summary>
-    public void LookUp(Instant now, RingId place, Action<LookupResult> then)
+    /// <summary>Finds the owner of an ID with an iterative lookup, and reports the path.</summary>
+    public void FindSuccessor(Instant now, RingId id, Action<LookupResult> then)
     {
         _node.Now = now;
-        new Lookup(_node, _questions, place, then).StartHere(OwnStepTo(place));
+        _protocol.FindSuccessor(id, then);
         Settle();
     }
 
     /// <summary>
-    /// Begins to leave the ring, keys first; <see cref="Standing"/> is <see cref="Standing.Gone"/> at the end.
+    /// Starts to leave the ring. Once the node is <see cref="Standing.Gone"/>, <see cref="LeaveProblem"/> reports
+    /// whether its keys were handed over.
     /// </summary>
     public void Leave(Instant now)
     {
         _node.Now = now;
-        _departure.Start();
+        _departure.Leave();
         Settle();
     }
 
-    /// <summary>The connection to an address broke, or nobody listens there.</summary>
+    /// <summary>Reports that the connection to an address broke or was refused.</summary>
     public void Lose(Instant now, string address)
     {
         _node.Now = now;
         _questions.Lose(address);
-        _membership.Lose(address);
+        if (_membership.OnConnectionLost(address))
+        {
+            _protocol.Stabilize();
+        }
+
         Settle();
     }
 
@@ -223,24 +229,27 @@ internal sealed class ChordNode
             _joinAgain = Instant.Forever;
             if (_membership.Standing == Standing.Joining)
             {
-                _joining.Start(_through!);
+                _protocol.Join(_through!);
             }
         }
 
         if (_nextStabilize <= now)
         {
             _nextStabilize = now + Around(Options.StabilizeInterval);
-            _membership.Tick();
-            if (++_rounds % 8 == 0)
+            _membership.CountRound();
+            _protocol.CheckPredecessor();
+            _protocol.Stabilize();
+            var needsSuccessor = Standing == Standing.Leaving && _table.Successors.Count == 0;
+            if (++_rounds % RoundsPerMerge == 0 || needsSuccessor)
             {
-                _membership.LookForLostNodes();
+                _protocol.MergeRings();
             }
         }
 
         if (_nextFinger <= now)
         {
             _nextFinger = now + Around(Options.FingerInterval);
-            _fingers.LookUpNext(OwnStepTo);
+            _protocol.FixFingers();
         }
 
         if (_nextSync <= now)
@@ -259,7 +268,7 @@ internal sealed class ChordNode
     public void Receive(Instant now, NodeRef from, RingMessage message)
     {
         Wake(now);
-        _membership.Hear();
+        _membership.OnMessageReceived();
         switch (message)
         {
             case Reply reply:
@@ -278,7 +287,7 @@ internal sealed class ChordNode
                 _desk.Route(operation);
                 break;
             case LookBehind when _membership.IsOnRing && !Options.TableIsGiven:
-                _membership.Stabilize();
+                _protocol.Stabilize();
                 break;
         }
 
@@ -286,7 +295,8 @@ internal sealed class ChordNode
     }
 
     /// <summary>
-    /// Notices that this node stood still: operations that waited were sent again meanwhile, and are answered.
+    /// Advances the time. After a pause, the node briefly ignores forwarded operations. They may have been queued
+    /// for so long that their origin has retried and completed them elsewhere.
     /// </summary>
     private void Wake(Instant now)
     {
@@ -308,16 +318,16 @@ internal sealed class ChordNode
                 _node.Send(from, new Pong(ping.Number));
                 break;
             case AskStep step:
-                _node.Send(from, StepTo(step.Target, MaxCloser) with { Number = step.Number });
+                _node.Send(from, _protocol.LookupStep(step.Target) with { Number = step.Number });
                 break;
             case AskNeighbours ask:
                 _node.Send(from, new Neighbours(ask.Number, _table.Predecessor, _range.Start, [.. _table.Successors]));
                 break;
             case Notify notify:
-                _membership.Rectify(from, notify);
+                _protocol.Rectify(from, notify);
                 break;
-            case Leaving leaving when !_membership.IsHandingOver: // Else its keys would come here when those of this node have gone; it asks again, and somebody else.
-                _membership.SeeOff(from, leaving);
+            case Leaving leaving:
+                _departure.OnLeaving(from, leaving);
                 break;
             case Hold hold:
                 _replication.Take(from, hold);
@@ -325,39 +335,18 @@ internal sealed class ChordNode
             case Fetch fetch:
                 _replication.Give(from, fetch);
                 break;
+            case FetchRange when _membership.IsHandingOver:
+                // The joining node tries again at the node that takes over this range.
+                _node.Send(from, new NotOnRing(question.Number));
+                break;
             case FetchRange fetch:
+                _departure.OnJoinStarted(from);
                 _replication.Give(from, fetch);
                 break;
             case Compare compare:
                 _replication.Answer(from, compare);
                 break;
         }
-    }
-
-    /// <summary>
-    /// The first step of a lookup that begins here: all that this node knows, since nearly all of it may be dead.
-    /// </summary>
-    private Step OwnStepTo(RingId place) => StepTo(place, int.MaxValue);
-
-    /// <summary>What this node knows of the way to a place.</summary>
-    private Step StepTo(RingId place, int maxCloser)
-    {
-        var owns = _range.Owns(place);
-        var owners = new List<NodeRef>();
-        if (!owns && _table.Successors.Count > 0 && place.IsIn(Self.Id, _table.Successors[^1].Id))
-        {
-            // Somewhere among the nodes behind: the owner is the first one at the place or behind it.
-            foreach (var node in _table.Successors)
-            {
-                if (place.IsIn(Self.Id, node.Id))
-                {
-                    owners.Add(node);
-                }
-            }
-        }
-
-        _table.Closest(place, maxCloser, _closer);
-        return new Step(0, owns, _table.Predecessor, owners, [.. _closer]);
     }
 
     private void JoinFailed(string problem)
@@ -374,7 +363,7 @@ internal sealed class ChordNode
         _nextSync = _node.Now;
     }
 
-    /// <summary>What follows from a call once it is done: what the range and the neighbours have become.</summary>
+    /// <summary>Runs after every input, and reacts to changes of the range and the neighbors.</summary>
     private void Settle()
     {
         if (_membership.Standing == Standing.Member && _nextStabilize == Instant.Forever)
@@ -397,11 +386,12 @@ internal sealed class ChordNode
         }
 
         _owned.GoOn();
-        _departure.GoOn(_owned.IsWriting);
+        _departure.Continue(_owned.IsWriting);
     }
 
     /// <summary>
-    /// A node that heard of nobody for that long cannot know which of its keys were removed meanwhile.
+    /// Clears the store after a very long time without a lease. The other nodes may have removed keys and discarded
+    /// the tombstones since then, so these entries could bring removed keys back.
     /// </summary>
     private void ForgetIfTooLongAway()
     {
@@ -415,6 +405,6 @@ internal sealed class ChordNode
         }
     }
 
-    /// <summary>Half to one and a half times a span: nodes that began together do not stay in step.</summary>
+    /// <summary>Adds jitter to an interval, so that nodes that started together do not stay in step.</summary>
     private TimeSpan Around(TimeSpan span) => _node.Random.Between(span * 0.5, span * 1.5);
 }

@@ -49,6 +49,9 @@ internal sealed record ChordOptions(RingSpace Space)
     /// <summary>How long the first try of an operation may take before the owner is looked up step by step.</summary>
     public TimeSpan RetryInterval { get; init; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>How long a leaving node tries to hand over its keys. A large store extends this time.</summary>
+    public TimeSpan LeaveTimeout { get; init; } = TimeSpan.FromSeconds(10);
+
     /// <summary>How long it is remembered that a key was removed.</summary>
     public TimeSpan TombstoneRetention { get; init; } = TimeSpan.FromHours(24);
 
@@ -61,12 +64,12 @@ internal sealed record ChordOptions(RingSpace Space)
     public long MaxStoreBytes { get; init; } = 1L << 30;
 
     /// <summary>
-    /// Whether the table comes from a registry (specs/s08) and is not found out by asking neighbours.
+    /// Whether the table comes from a registry and is not found out by asking neighbours.
     /// </summary>
     public bool TableIsGiven { get; init; }
 
     /// <summary>
-    /// How many nodes an operation may pass before it counts as lost: a whole ring takes at most m (specs/s08 §5).
+    /// How many nodes an operation may pass before it counts as lost: a whole ring takes at most m.
     /// </summary>
     public int MaxHops => (2 * Space.Bits) + 32;
 }

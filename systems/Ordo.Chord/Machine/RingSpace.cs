@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Globalization;
 using System.Numerics;
 using System.Security.Cryptography;
@@ -11,7 +12,7 @@ internal enum KeyHash
     /// <summary>The topmost bits of SHA-1 over the key in UTF-8 (Stoica et al. 2001, §4.1).</summary>
     Sha1,
 
-    /// <summary>Adler-32 over the key in UTF-8, modulo the size of the ring (specs/s08 §5).</summary>
+    /// <summary>Adler-32 over the key in UTF-8, modulo the size of the ring.</summary>
     Adler32,
 }
 
@@ -24,7 +25,7 @@ internal enum KeyHash
 /// <param name="Hash">How keys are given their places.</param>
 internal sealed record RingSpace(int Bits, KeyHash Hash)
 {
-    /// <summary>The widest ring whose ids travel as signed 32-bit numbers (specs/s08 §3).</summary>
+    /// <summary>The widest ring whose ids travel as signed 32-bit numbers in the classic protocol.</summary>
     public const int MaxClassicBits = 31;
 
     /// <summary>From here on a place is shown by its first digits in hexadecimal.</summary>
@@ -66,7 +67,7 @@ internal sealed record RingSpace(int Bits, KeyHash Hash)
         Bits <= MaxBitsShownAsNumber ? ToNumber(id).ToString(CultureInfo.InvariantCulture) : id.ToString()[..8];
 
     /// <summary>
-    /// The place on the wire of specs/s08: its number, or in a wider ring its topmost 31 bits, which keep the order.
+    /// The place in the classic protocol: its number, or in a wider ring its topmost 31 bits, which keep the order.
     /// </summary>
     public int ToClassic(RingId id) =>
         Bits <= MaxClassicBits ? (int)ToNumber(id) : (int)(id.High >> (128 - MaxClassicBits));
@@ -77,7 +78,10 @@ internal sealed record RingSpace(int Bits, KeyHash Hash)
 #pragma warning disable CA5350
         var hash = SHA1.HashData(bytes);
 #pragma warning restore CA5350
-        var number = new BigInteger(hash, isUnsigned: true, isBigEndian: true);
-        return FromNumber(number >> (RingId.Bits - Bits));
+        var id = new RingId(
+            BinaryPrimitives.ReadUInt128BigEndian(hash),
+            BinaryPrimitives.ReadUInt32BigEndian(hash.AsSpan(16))
+        );
+        return Bits == RingId.Bits ? id : FromNumber(ToNumber(id));
     }
 }

@@ -18,8 +18,11 @@ namespace Ordo.Chord.Node;
 /// </summary>
 internal sealed class NodeServer : IAsyncDisposable
 {
-    /// <summary>How long an orderly leave may take: the keys of a range have to go over the wire.</summary>
-    private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(10);
+    /// <summary>
+    /// How long the port stays open after the node has left. A neighbor that sees the connection close before the
+    /// node's last response arrives would have to assume that its own handover failed.
+    /// </summary>
+    private static readonly TimeSpan LingerTime = TimeSpan.FromMilliseconds(200);
 
     private readonly NodeServerOptions _options;
     private readonly LinePrinter _printer;
@@ -55,7 +58,7 @@ internal sealed class NodeServer : IAsyncDisposable
     public Task Ended => Host.Ended;
 
     /// <summary>Listens, comes onto the ring, and says so on the output.</summary>
-    /// <param name="output">Gets the lines of specs/s08 §6.</param>
+    /// <param name="output">Receives the console lines of the node.</param>
     /// <exception cref="PortException">The port cannot be listened on.</exception>
     /// <exception cref="CommandException">The node to join can never be joined.</exception>
     /// <exception cref="RpcException">The registry does not answer or has no place.</exception>
@@ -90,27 +93,38 @@ internal sealed class NodeServer : IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// Leaves the ring: the keys go to the successor first, then the neighbours and the registry are told.
-    /// </summary>
+    /// <summary>Hands the keys to the successor, and then informs the neighbors and the registry.</summary>
+    /// <exception cref="CommandException">The node has left, but no other node took its keys.</exception>
     public async Task LeaveAsync()
     {
         await _stop.CancelAsync();
         await _following;
-        await Host.LeaveAsync();
-        if (await Task.WhenAny(Host.Gone, Task.Delay(LeaveTimeout)) != Host.Gone)
+        if (_registry is not null)
         {
-            _warn($"no successor took the keys within {LeaveTimeout.TotalSeconds} s: the other holders have them");
+            // A node that registered since the last poll may be the only one that stays.
+            await _registry.RefreshAsync(Host, null, CancellationToken.None);
         }
 
+        await Host.LeaveAsync();
+        await await Task.WhenAny(Host.Ended, Host.Gone);
+        var problem = await Host.CallAsync(
+            (nodes, _) => nodes.Select(node => node.LeaveProblem).FirstOrDefault(problem => problem is not null)
+        );
         if (_registry is not null)
         {
             await _registry.DeregisterAsync();
-            await new RangeHandover(Host, _kinds, _warn).HandOverAsync();
+            problem ??= await new RangeHandover(Host, _kinds, _warn).HandOverAsync();
         }
 
+        await Task.Delay(LingerTime);
         await _port.StopAsync();
         _printer.Print(ClassicTexts.ShuttingDown);
+        if (problem is not null)
+        {
+            throw new CommandException(
+                $"could not hand over this node's keys: {problem}. Keys without a copy on another node are lost; save them again."
+            );
+        }
     }
 
     public async ValueTask DisposeAsync()

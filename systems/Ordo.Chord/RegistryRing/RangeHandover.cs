@@ -8,7 +8,7 @@ using Ordo.CommandLine;
 namespace Ordo.Chord.RegistryRing;
 
 /// <summary>
-/// Keys that come from a successor that speaks the classic protocol only, and that go to one (specs/s08 §6).
+/// Keys that come from a successor that speaks the classic protocol only, and that go to one.
 /// </summary>
 /// <param name="kinds">Who speaks the classic protocol only.</param>
 /// <param name="warn">Gets a line when keys stay where they should not.</param>
@@ -60,12 +60,13 @@ internal sealed class RangeHandover(NodeHost host, PeerKinds kinds, Action<strin
     /// <summary>
     /// Gives the keys of this node to its successor, once others have had time to see in the table that it is gone.
     /// </summary>
-    public async Task HandOverAsync()
+    /// <returns>Why some keys were not handed over, or null on success.</returns>
+    public async Task<string?> HandOverAsync()
     {
         var (successor, entries) = await host.CallAsync((nodes, _) => (nodes[0].Table.Successor, Owned(nodes[0])));
         if (entries.Count == 0 || AddressOf(successor) is not { } address)
         {
-            return;
+            return null;
         }
 
         await Task.Delay(UntilSeen);
@@ -78,12 +79,12 @@ internal sealed class RangeHandover(NodeHost host, PeerKinds kinds, Action<strin
                 await peer.SaveAsync(ClassicRange.KeyOf(host.Options.Space, entry), entry.Text!);
                 given++;
             }
+
+            return null;
         }
         catch (RpcException failure)
         {
-            warn(
-                $"{entries.Count - given} of {entries.Count} keys were not taken by the node at {successor.Address}, and are gone: {failure.Status.Detail}"
-            );
+            return $"{successor.Address} accepted only {given} of {entries.Count} ({failure.Status.Detail})";
         }
     }
 

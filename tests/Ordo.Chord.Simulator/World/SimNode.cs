@@ -83,7 +83,7 @@ internal sealed class SimNode
     /// <summary>Looks a place up step by step.</summary>
     public void LookUp(RingId place, Action<LookupResult> then)
     {
-        Machine.LookUp(_world.Now, place, then);
+        Machine.FindSuccessor(_world.Now, place, then);
         Drain();
     }
 

@@ -2,25 +2,37 @@ using Ordo.Chord.Machine.Messages;
 
 namespace Ordo.Chord.Machine.Keys;
 
-/// <summary>Compares what two nodes hold of a range, and exchanges what is newer.</summary>
+/// <summary>The direction in which a <see cref="Comparison"/> copies entries.</summary>
+internal enum ComparisonKind
+{
+    /// <summary>An owner fetches newer entries from a node that may have owned its range.</summary>
+    Fetch,
+
+    /// <summary>An owner and a replica exchange newer entries. The replica keeps the range from then on.</summary>
+    Replicate,
+
+    /// <summary>A leaving node sends its successor the entries that the successor lacks.</summary>
+    Handover,
+}
+
+/// <summary>How a <see cref="Comparison"/> ended.</summary>
+/// <param name="IsComplete">Whether the other node responded to every request.</param>
+/// <param name="IsOtherFull">Whether the other node rejected entries for lack of space.</param>
+/// <param name="HasFetched">Whether the other node supplied entries that this node lacked.</param>
+internal readonly record struct ComparisonResult(bool IsComplete, bool IsOtherFull, bool HasFetched);
+
+/// <summary>Compares what two nodes store in a range, and copies the newer entries (anti-entropy).</summary>
 /// <remarks>
-/// Sums of parts come first, then smaller parts where they differ, then entries. Afterwards both hold the newer state
-/// of each key, or only this node when nothing is to be given. One question is open at a time: a node that gets a
-/// million entries still answers others in time.
+/// The nodes compare digests of parts of the range, subdivide the parts that differ, and finally compare versions.
+/// Only one request is outstanding at a time, so a node that receives a million entries stays responsive.
 /// </remarks>
-/// <param name="gives">Whether the other one gets what it lacks.</param>
-/// <param name="isCharge">Whether the other one is to hold copies of the range from now on.</param>
-/// <param name="then">
-/// Called at the end: whether all was heard that the other one has, and whether it took all that it lacks.
-/// </param>
 internal sealed class Comparison(
     NodeContext node,
     Questions questions,
     KeyStore store,
     NodeRef other,
-    bool gives,
-    bool isCharge,
-    Action<bool, bool> then
+    ComparisonKind kind,
+    Action<ComparisonResult> then
 )
 {
     /// <summary>How many entries with their texts go into one message. Their bytes have a limit of their own.</summary>
@@ -34,23 +46,25 @@ internal sealed class Comparison(
     private readonly List<Entry> _missing = [];
     private bool _isWhole = true;
     private bool _isFull;
+    private bool _hasFetched;
     private RingId? _chargeFrom;
 
     public void Start(RingId from, RingId to)
     {
+        var isCharge = kind == ComparisonKind.Replicate;
         _chargeFrom = isCharge ? from : null;
         _toCompare.Enqueue((from, to, isCharge));
         GoOn();
     }
 
     /// <summary>
-    /// The next question: what is known to differ is exchanged before more is compared, so that little waits here.
+    /// Sends the next request. Known differences are resolved first, which keeps the pending lists short.
     /// </summary>
     private void GoOn()
     {
         if (!_isWhole)
         {
-            then(false, false);
+            then(new ComparisonResult(IsComplete: false, _isFull, _hasFetched));
         }
         else if (_wanted.Count > 0)
         {
@@ -66,7 +80,7 @@ internal sealed class Comparison(
         }
         else
         {
-            then(true, !_isFull);
+            then(new ComparisonResult(IsComplete: true, _isFull, _hasFetched));
         }
     }
 
@@ -84,7 +98,8 @@ internal sealed class Comparison(
                     var parts = Parts.Of(from, to);
                     foreach (var difference in compared.Differences)
                     {
-                        if (difference.Part >= 0 && difference.Part < parts.Count)
+                        var isValid = difference.Part >= 0 && difference.Part < parts.Count;
+                        if (isValid && (kind != ComparisonKind.Handover || digests[difference.Part].Count > 0))
                         {
                             var (start, end) = parts[difference.Part];
                             Reconcile(start, end, difference, isWholeWay: parts.Count == 1);
@@ -101,7 +116,7 @@ internal sealed class Comparison(
     {
         if (difference.Holds is null)
         {
-            _isWhole &= !isWholeWay; // There are no smaller parts: the other one says nonsense.
+            _isWhole &= !isWholeWay; // A range that cannot be subdivided makes this response invalid.
             _toCompare.Enqueue((from, to, false));
             return;
         }
@@ -110,13 +125,14 @@ internal sealed class Comparison(
         foreach (var summary in difference.Holds)
         {
             holds[summary.Name] = summary.Version;
-            if (store.Find(summary.Name) is not { } mine || mine.Version < summary.Version)
+            var isNewer = store.Find(summary.Name) is not { } mine || mine.Version < summary.Version;
+            if (isNewer && kind != ComparisonKind.Handover)
             {
                 _wanted.Add(summary.Name);
             }
         }
 
-        if (gives && !_isFull)
+        if (kind != ComparisonKind.Fetch && !_isFull)
         {
             foreach (var mine in store.In(from, to))
             {
@@ -172,7 +188,7 @@ internal sealed class Comparison(
         _missing.RemoveRange(0, batch.Count);
         questions.Ask(
             other,
-            number => new Hold(number, batch, _chargeFrom),
+            number => new Hold(number, batch, _chargeFrom, IsHandover: kind == ComparisonKind.Handover),
             reply =>
             {
                 _isWhole = reply is Held;
@@ -193,6 +209,7 @@ internal sealed class Comparison(
 
     private void Merge(IReadOnlyList<Entry> entries)
     {
+        _hasFetched |= entries.Count > 0;
         foreach (var entry in entries)
         {
             store.Merge(entry, node.Now);

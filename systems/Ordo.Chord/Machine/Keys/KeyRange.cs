@@ -31,6 +31,8 @@ internal sealed class KeyRange(NodeContext node)
     /// <summary>Grows with every change of the range.</summary>
     public int Changes { get; private set; }
 
+    public bool IsWholeRing => Start == node.Self.Id;
+
     public bool Owns(RingId place) => place.IsIn(Start, node.Self.Id);
 
     /// <summary>Whether everything in the range is settled.</summary>

@@ -121,20 +121,6 @@ internal sealed class KeyStore(TimeSpan retention)
         return InNames(after, end, wraps: ByName.Compare(end, after) < 0);
     }
 
-    /// <summary>Count and sum over a way round the ring.</summary>
-    public Digest DigestOf(RingId from, RingId to)
-    {
-        long count = 0;
-        ulong sum = 0;
-        foreach (var entry in In(from, to))
-        {
-            count++;
-            sum += entry.Hash();
-        }
-
-        return new Digest(count, sum);
-    }
-
     /// <summary>How many keys on a way round the ring have a text.</summary>
     public long CountTexts(RingId from, RingId to)
     {

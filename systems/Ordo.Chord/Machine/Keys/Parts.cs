@@ -32,12 +32,20 @@ internal static class Parts
         return parts;
     }
 
-    public static List<Digest> Digests(KeyStore store, RingId from, RingId to)
+    /// <summary>Computes the digest of each part in one pass over the range.</summary>
+    public static Digest[] Digests(KeyStore store, RingId from, RingId to)
     {
-        var digests = new List<Digest>(Count);
-        foreach (var (start, end) in Of(from, to))
+        var parts = Of(from, to);
+        var digests = new Digest[parts.Count];
+        var index = 0;
+        foreach (var entry in store.In(from, to))
         {
-            digests.Add(store.DigestOf(start, end));
+            while (!entry.Name.Place.IsIn(parts[index].From, parts[index].To))
+            {
+                index++;
+            }
+
+            digests[index] = new Digest(digests[index].Count + 1, digests[index].Sum + entry.Hash());
         }
 
         return digests;

@@ -5,19 +5,23 @@ using Ordo.Machine;
 
 namespace Ordo.Chord.Machine.Keys;
 
-/// <summary>Keeps each key on as many nodes as it should be on.</summary>
+/// <summary>Keeps each key on its owner and on the owner's replicas, which are called holders here.</summary>
 /// <remarks>
-/// An owner compares its range with the nodes behind it, again and again, and at once when one of them is new. Strays,
-/// which nobody asked this node to hold, go to their owner and are dropped here; only an owner takes them, so that no
-/// stray becomes two. An owner takes no writes from others that think they own the key: one that was long on its way
-/// could undo what was acknowledged since. Each entry says how new it is, so that a node that comes back brings nothing
-/// back.
+/// <para>
+/// An owner compares its range with its holders periodically, and at once when the ring changes. Every entry has a
+/// version, so a node that returns with old entries cannot undo newer writes.
+/// </para>
+/// <para>
+/// A stray is an entry that a node neither owns nor was asked to hold. The node offers it to the owner, and deletes it
+/// only after the owner has confirmed that all holders have it. Deleting it earlier would reduce the number of copies.
+/// </para>
 /// </remarks>
 internal sealed class Replication(
     NodeContext node,
     Questions questions,
     RoutingTable table,
     Membership membership,
+    ChordProtocol protocol,
     KeyRange range,
     KeyStore store
 )
@@ -35,6 +39,13 @@ internal sealed class Replication(
     private const int MaxToClassic = 16;
 
     private readonly Coverage _coverage = new(node);
+
+    /// <summary>Counts the times that entries in this node's range arrived from other nodes.</summary>
+    private int _arrivals;
+
+    /// <summary>The last <see cref="State"/> in which all holders were known to have the whole range.</summary>
+    private (int Range, int Successors, int Arrivals)? _replicatedState;
+
     private bool _isComparing;
     private bool _comparesAgain;
     private bool _movesStrays;
@@ -42,12 +53,12 @@ internal sealed class Replication(
     private Instant _noStrays;
 
     /// <summary>
-    /// Whether strays came that perhaps only this node, their owner, holds; reset by whoever has it compare.
+    /// Whether entries have arrived that the holders may lack. The caller resets it and schedules a comparison.
     /// </summary>
     public bool HasTakenStrays { get; set; }
 
-    /// <summary>How a lookup is begun here.</summary>
-    public Func<RingId, Step> Own { get; set; } = _ => throw new InvalidOperationException();
+    /// <summary>Changes whenever the holders may lack entries of this node's range.</summary>
+    private (int Range, int Successors, int Arrivals) State => (range.Changes, membership.Changes, _arrivals);
 
     /// <summary>
     /// The nodes that hold a copy of each key of this one, in order: the next ones, one for each host.
@@ -96,8 +107,9 @@ internal sealed class Replication(
         var others = Others();
         var holders = Holders();
         var open = others.Count;
-        var all = true;
-        var (from, changes) = (range.Start, range.Changes);
+        var allResponded = true;
+        var allStored = true;
+        var (from, state) = (range.Start, State);
         if (open == 0)
         {
             if (table.Successors.Count > 0)
@@ -111,21 +123,22 @@ internal sealed class Replication(
         _isComparing = true;
         foreach (var other in others)
         {
-            var isHolder = holders.Contains(other);
-            new Comparison(node, questions, store, other, gives: isHolder, isCharge: isHolder, (isHeard, _) =>
+            var kind = holders.Contains(other) ? ComparisonKind.Replicate : ComparisonKind.Fetch;
+            new Comparison(node, questions, store, other, kind, result =>
             {
-                all &= isHeard;
+                allResponded &= result.IsComplete;
+                allStored &= result.IsComplete && !result.IsOtherFull;
+                _arrivals += result.HasFetched ? 1 : 0;
                 if (--open == 0)
                 {
-                    EndComparing(all && changes == range.Changes, from);
+                    _replicatedState = allStored ? state : null;
+                    EndComparing(allResponded && state.Range == range.Changes, from);
                 }
             }).Start(from, node.Self.Id);
         }
     }
 
-    /// <summary>
-    /// Takes entries to hold; a sender that is no longer their owner learns so by <see cref="Held.RangeStart"/>.
-    /// </summary>
+    /// <summary>Stores replicas from an owner, strays that this node owns, or the entries of a leaving node.</summary>
     public void Take(NodeRef from, Hold hold)
     {
         Charge(from, hold.ChargeFrom);
@@ -134,8 +147,7 @@ internal sealed class Replication(
         var isFull = false;
         foreach (var entry in hold.Entries)
         {
-            var isOwn = range.Owns(entry.Name.Place);
-            if (hold.ChargeFrom is null ? !isOwn : isOwn && membership.MayRead)
+            if (!Accepts(hold, entry))
             {
                 continue;
             }
@@ -143,20 +155,56 @@ internal sealed class Replication(
             if (!HasRoomFor(entry))
             {
                 isFull = true;
+                continue;
             }
-            else if (store.Merge(entry, node.Now) is not { } mine)
+
+            var mine = store.Find(entry.Name);
+            if (mine is null || mine.Version < entry.Version)
             {
-                HasTakenStrays |= hold.ChargeFrom is null;
+                store.Merge(entry, node.Now);
+                if (range.Owns(entry.Name.Place))
+                {
+                    _arrivals++;
+                    HasTakenStrays = true;
+                }
             }
-            else if (hold.ChargeFrom is not null && newerBytes < Comparison.MaxBytesPerMessage)
+            else if (
+                mine.Version > entry.Version
+                && hold.ChargeFrom is not null
+                && newerBytes < Comparison.MaxBytesPerMessage
+            )
             {
                 newerBytes += mine.Size;
                 newer.Add(store.ToSend(mine, node.Now));
             }
         }
 
-        node.Send(from, new Held(hold.Number, newer, range.Start, isFull));
+        node.Send(from, new Held(hold.Number, newer, range.Start, isFull, MustKeep: !IsRangeSafe()));
     }
+
+    private bool Accepts(Hold hold, Entry entry)
+    {
+        if (hold.IsHandover)
+        {
+            return true;
+        }
+
+        // Only the owner accepts a stray, so that strays do not multiply.
+        var isOwn = range.Owns(entry.Name.Place);
+        if (hold.ChargeFrom is null)
+        {
+            return isOwn;
+        }
+
+        // A delayed write from a former owner could undo writes that this node has acknowledged since. The sender
+        // learns from the range in the response that it no longer owns the key.
+        return !(isOwn && membership.MayRead);
+    }
+
+    /// <summary>Whether other nodes may delete their strays in this node's range.</summary>
+    /// <remarks>A leaving node may have finished its transfer, so it takes no responsibility for more keys.</remarks>
+    private bool IsRangeSafe() =>
+        membership.Standing == Standing.Member && (_replicatedState == State || Holders().Count == 0);
 
     /// <summary>
     /// What makes the store no larger is always taken: removals above all, since they are what makes room.
@@ -204,11 +252,12 @@ internal sealed class Replication(
     {
         Charge(from, compare.IsCharge ? compare.From : null);
         var parts = Parts.Of(compare.From, compare.To);
+        var digests = Parts.Digests(store, compare.From, compare.To);
         var differences = new List<Difference>();
         for (var i = 0; i < parts.Count && i < compare.Parts.Count; i++)
         {
             var (start, end) = parts[i];
-            var mine = store.DigestOf(start, end);
+            var mine = digests[i];
             if (mine != compare.Parts[i])
             {
                 differences.Add(
@@ -249,9 +298,7 @@ internal sealed class Replication(
         else if (node.Now >= _straysFrom)
         {
             _movesStrays = true;
-            new Lookup(node, questions, stray.Name.Place, found => MoveTo(found.Owner, stray)).StartHere(
-                Own(stray.Name.Place)
-            );
+            protocol.FindSuccessor(stray.Name.Place, found => MoveTo(found.Owner, stray));
         }
     }
 
@@ -282,7 +329,10 @@ internal sealed class Replication(
             reply =>
             {
                 _movesStrays = false;
-                if (reply is Held { IsFull: false } held && DropTaken(batch, held.RangeStart, owner.Id))
+                if (
+                    reply is Held { IsFull: false, MustKeep: false } held
+                    && DropTaken(batch, held.RangeStart, owner.Id)
+                )
                 {
                     MoveStrays();
                 }

@@ -5,10 +5,28 @@ using Ordo.Machine;
 
 namespace Ordo.Chord.Machine.Maintenance;
 
-/// <summary>Takes a node off the ring in order.</summary>
+/// <summary>Both sides of a voluntary departure: leaving the ring, and taking over from a node that leaves.</summary>
 /// <remarks>
-/// What is being written is ended, the keys go to the node behind, then both neighbours are told. The last node of a
-/// ring simply ends.
+/// <para>
+/// A leaving node finishes its writes, transfers its entries to its successor, and offers the successor its range with
+/// a <see cref="Leaving"/> message. Once the offer is accepted, it informs its predecessor. Any number of nodes may do
+/// this at the same time. Four rules ensure that the keys reach a node that stays:
+/// </para>
+/// <list type="number">
+/// <item>
+/// A node transfers every entry that it stores, not only those in its range. Just after a join or another departure,
+/// it may hold the only copy of a key that it does not own.
+/// </item>
+/// <item>
+/// A node rejects offers while its own offer may have been accepted, and it repeats its transfer after accepting one.
+/// Its own offer is therefore always accepted later than those it accepted, so keys cannot be handed around in a
+/// circle. A rejected node retries after a random delay, which breaks the tie when the whole ring leaves.
+/// </item>
+/// <item>A node lets a join into its range finish first. The joining node may be the only one that stays.</item>
+/// <item>
+/// A node does not conclude from timeouts that it is the last one. If no node takes its keys, the departure fails.
+/// </item>
+/// </list>
 /// </remarks>
 internal sealed class Departure(
     NodeContext node,
@@ -19,103 +37,237 @@ internal sealed class Departure(
     KeyStore store
 )
 {
-    private bool _waits;
-    private Instant _notBefore = Instant.Never;
+    /// <summary>The slowest expected transfer. A large store extends the timeout accordingly.</summary>
+    private const long MinBytesPerSecond = 8 * 1024 * 1024;
 
-    public void Start()
+    /// <summary>How long a node that has lost all other nodes assumes that they may still be running.</summary>
+    private static readonly TimeSpan IsolationPeriod = TimeSpan.FromMinutes(1);
+
+    private Phase _phase = Phase.NotStarted;
+    private TimeSpan _timeout;
+    private Instant _deadline = Instant.Forever;
+    private Instant _retryAt = Instant.Never;
+    private string _obstacle = "writes or a join were still in progress";
+    private bool _offerMayBeAccepted;
+    private int _offersAccepted;
+    private NodeRef? _joiner;
+    private Instant _joinDeadline = Instant.Never;
+
+    private enum Phase
+    {
+        NotStarted,
+        Waiting,
+        HandingOver,
+        Finished,
+    }
+
+    /// <summary>Why the keys could not be handed over, or null if the departure has not failed.</summary>
+    public string? Problem { get; private set; }
+
+    /// <summary>When <see cref="Continue"/> must be called next.</summary>
+    public Instant NextDue => _retryAt > node.Now ? Instant.Min(_retryAt, _deadline) : _deadline;
+
+    private bool IsJoinInProgress => node.Now < _joinDeadline && table.Predecessor != _joiner;
+
+    private bool IsLastNode => range.IsWholeRing && node.Now > membership.IsolatedAt + IsolationPeriod;
+
+    /// <summary>Starts to leave the ring.</summary>
+    public void Leave()
     {
         if (!membership.IsOnRing)
         {
             membership.Standing = Standing.Gone;
-            return;
         }
-
-        membership.Standing = Standing.Leaving;
-        _waits = true;
-    }
-
-    /// <summary>
-    /// Goes on when no write is under way: what is acknowledged after the keys are given would stay behind.
-    /// </summary>
-    public void GoOn(bool isWriting)
-    {
-        if (_waits && !isWriting && node.Now >= _notBefore)
+        else if (_phase == Phase.NotStarted)
         {
-            _waits = false;
-            GiveKeys();
+            membership.Standing = Standing.Leaving;
+            _phase = Phase.Waiting;
+            _timeout = node.Options.LeaveTimeout + TimeSpan.FromSeconds(store.Bytes / MinBytesPerSecond);
+            _deadline = node.Now + _timeout;
         }
     }
 
-    private void GiveKeys()
+    /// <summary>Records that a node is copying keys in order to become this node's predecessor.</summary>
+    public void OnJoinStarted(NodeRef joiner)
     {
-        if (table.Successors.Count == 0 && table.Predecessor is { } other)
-        {
-            // Of two nodes each is before and behind the other.
-            table.SetSuccessors(other, []);
-        }
+        _joiner = joiner;
+        _joinDeadline = node.Now + (node.Options.Lease * 2);
+    }
 
+    /// <summary>Advances the departure. Called after every input.</summary>
+    /// <param name="isWriting">Whether a write is in progress. The transfer could miss it, so it has to wait.</param>
+    public void Continue(bool isWriting)
+    {
+        if (node.Now >= _deadline)
+        {
+            Problem = store.Texts > 0 ? $"{_obstacle} after {_timeout.TotalSeconds} s" : null;
+            Finish(heir: null);
+        }
+        else if (_phase == Phase.Waiting && node.Now >= _retryAt && !isWriting && !IsJoinInProgress)
+        {
+            _phase = Phase.HandingOver;
+            ChooseSuccessor();
+        }
+    }
+
+    private void ChooseSuccessor()
+    {
+        membership.FallBackToPredecessor();
         var successor = table.Successor;
-        if (successor == node.Self || membership.Classic.Contains(successor.Address))
+        if (membership.IsClassic(successor))
         {
-            TellPredecessor(null);
-            return;
+            // The host saves the keys through the classic protocol after the registry has removed this node.
+            Finish(successor);
         }
-
-        // The successor is charged with the range: until it owns it, what it was given is no stray that it would give
-        // back.
-        var changes = range.Changes;
-        new Comparison(node, questions, store, successor, gives: true, isCharge: true, (_, isGiven) =>
+        else if (successor != node.Self)
         {
-            if (isGiven && changes == range.Changes)
-            {
-                TellSuccessor(successor);
-            }
-            else
-            {
-                // Again, with what others left here meanwhile, or to the next one. Not at once: that one may have no
-                // room.
-                (_waits, _notBefore) = (true, node.Now + (node.Options.StabilizeInterval / 10));
-            }
-        }).Start(range.Start, node.Self.Id);
+            TransferEntries(successor);
+        }
+        else if (IsLastNode || store.Texts == 0)
+        {
+            Finish(heir: null);
+        }
+        else
+        {
+            RetryLater("no other node was reachable");
+        }
     }
 
-    /// <summary>From its answer on the keys are the successor's, and what comes here goes there.</summary>
-    private void TellSuccessor(NodeRef successor)
+    private void TransferEntries(NodeRef successor)
     {
-        membership.IsHandingOver = true;
-        questions.Ask(successor, LeavingQuestion, reply =>
+        var before = (range.Changes, _offersAccepted);
+        _obstacle = $"the transfer to {successor.Address} was incomplete";
+        new Comparison(node, questions, store, successor, ComparisonKind.Handover, result =>
         {
-            if (reply is Farewell)
+            if (_phase == Phase.Finished)
             {
-                membership.Bequeath(successor);
-                TellPredecessor(successor);
                 return;
             }
 
-            if (reply is Notified { Predecessor: { } between })
+            var isOutdated = before != (range.Changes, _offersAccepted) || successor != table.Successor;
+            if (result.IsOtherFull)
             {
-                table.SetSuccessors(between, new List<NodeRef>(table.Successors));
+                RetryLater($"{successor.Address} had no free space");
+            }
+            else if (!result.IsComplete || isOutdated || IsJoinInProgress)
+            {
+                RetryLater(_obstacle);
+            }
+            else
+            {
+                OfferRange(successor);
+            }
+        }).Start(node.Self.Id, node.Self.Id);
+    }
+
+    private void OfferRange(NodeRef successor)
+    {
+        membership.IsHandingOver = true;
+        _offerMayBeAccepted = true;
+        _obstacle = $"{successor.Address} had not accepted them";
+        SendLeaving(successor, reply =>
+        {
+            if (_phase == Phase.Finished)
+            {
+                return;
             }
 
-            GiveKeys();
+            if (reply is Farewell)
+            {
+                membership.SetHeir(successor);
+                Finish(successor);
+                return;
+            }
+
+            // After a timeout the outcome is unknown. Only a rejection proves that the range is still this node's.
+            if (reply is Notified rejection)
+            {
+                _offerMayBeAccepted = false;
+                if (rejection.Predecessor is { } between)
+                {
+                    membership.SetSuccessors(between, [.. table.Successors]);
+                }
+            }
+
+            RetryLater(_obstacle);
         });
     }
 
-    private void TellPredecessor(NodeRef? successor)
+    private void RetryLater(string obstacle)
     {
-        if (
-            table.Predecessor is not { } predecessor
-            || predecessor == successor
-            || membership.Classic.Contains(predecessor.Address)
-        )
-        {
-            membership.Standing = Standing.Gone;
-            return;
-        }
-
-        questions.Ask(predecessor, LeavingQuestion, _ => membership.Standing = Standing.Gone);
+        var interval = node.Options.StabilizeInterval;
+        _obstacle = obstacle;
+        _phase = Phase.Waiting;
+        _retryAt = node.Now + node.Random.Between(interval / 100, interval / 10);
     }
 
-    private Question LeavingQuestion(ulong number) =>
-        new Leaving(number, table.Predecessor, range.Start, new List<NodeRef>(table.Successors));
+    /// <summary>Ends the departure. If a node has taken over, the predecessor is pointed to it first.</summary>
+    private void Finish(NodeRef? heir)
+    {
+        _phase = Phase.Finished;
+        _deadline = Instant.Forever;
+        membership.IsHandingOver = true;
+        if (
+            heir is not null
+            && table.Predecessor is { } predecessor
+            && predecessor != heir
+            && predecessor != table.Successor
+            && !membership.IsClassic(predecessor)
+        )
+        {
+            SendLeaving(predecessor, _ => membership.Standing = Standing.Gone);
+        }
+        else
+        {
+            membership.Standing = Standing.Gone;
+        }
+    }
+
+    private void SendLeaving(NodeRef neighbor, Action<Reply?> then) =>
+        questions.Ask(
+            neighbor,
+            number => new Leaving(number, table.Predecessor, range.Start, [.. table.Successors]),
+            then
+        );
+
+    /// <summary>Handles the departure of a neighbor. The message is an offer if this node is its successor.</summary>
+    public void OnLeaving(NodeRef leaver, Leaving leaving)
+    {
+        var isOffer = leaving.Successors.Count > 0 && leaving.Successors[0] == node.Self;
+        if (isOffer)
+        {
+            if (RejectOffer(leaver, leaving.Number) is { } rejection)
+            {
+                node.Send(leaver, rejection);
+                return;
+            }
+
+            _offersAccepted++;
+            membership.TakeOverRange(leaver, leaving);
+        }
+
+        if (leaver == _joiner)
+        {
+            _joinDeadline = Instant.Never;
+        }
+
+        membership.OnLeft(leaver, leaving.Successors);
+        node.Send(leaver, new Farewell(leaving.Number));
+    }
+
+    /// <summary>Returns the response that rejects an offer, or null if the offer can be accepted.</summary>
+    private Reply? RejectOffer(NodeRef leaver, ulong number)
+    {
+        if (_phase == Phase.Finished)
+        {
+            return new NotOnRing(number);
+        }
+
+        if (table.Predecessor is { } between && between.Id.IsBetween(leaver.Id, node.Self.Id))
+        {
+            return new Notified(number, between);
+        }
+
+        return _offerMayBeAccepted ? new Notified(number, null) : null;
+    }
 }

@@ -5,104 +5,92 @@ using Ordo.Machine;
 
 namespace Ordo.Chord.Machine.Maintenance;
 
-/// <summary>Where a node stands in its life.</summary>
+/// <summary>The stages of a node's life.</summary>
 internal enum Standing
 {
-    /// <summary>Not on the ring: it answers nobody.</summary>
+    /// <summary>The node has not started to join a ring.</summary>
     Outside,
 
-    /// <summary>On its way in: it fetches the keys that will be its own.</summary>
+    /// <summary>The node is looking for its successor or copying the keys of its future range.</summary>
     Joining,
 
-    /// <summary>On the ring.</summary>
+    /// <summary>The node is part of the ring.</summary>
     Member,
 
-    /// <summary>On its way out: its keys go to its successor.</summary>
+    /// <summary>The node accepts no more writes and is handing its keys over.</summary>
     Leaving,
 
-    /// <summary>Gone in order.</summary>
+    /// <summary>The node has left the ring.</summary>
     Gone,
 }
 
-/// <summary>Keeps the ring whole: who stands before this node and who behind it.</summary>
+/// <summary>A node's position in the ring: its neighbors, its range, and the lease of its predecessor.</summary>
 /// <remarks>
-/// The rules are those of Zave ("How to Make Chord Correct", 2015), since the original ones lose nodes: a node that
-/// joins takes over the whole list of its successor; stabilising adopts a list only from a node that answered; a
-/// predecessor is replaced by one that is nearer, or when it is dead (rectify), and is dropped when it is silent
-/// (flush). Only a node that is itself accepted by the one behind it accepts one before it: chains of nodes that nobody
-/// has accepted would else own the same places. What the other one takes for its own must have been this node's until
-/// now. A predecessor in the middle of it was told before that part of it is its own: the other one hears of it
-/// instead, and asks again.
+/// This class keeps the routing table and the key range consistent with each other. It sends no messages.
+/// <see cref="ChordProtocol"/> and <see cref="Departure"/> decide what changes.
 /// </remarks>
-internal sealed class Membership(NodeContext node, Questions questions, RoutingTable table, KeyRange range)
+internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange range)
 {
     /// <summary>
-    /// For how many rounds a node without a lease waits for the one behind it, before it gives its own word.
+    /// For how many rounds a node without a lease grants none. The limit matters when every lease in the ring has
+    /// expired, because some node then has to grant the first one.
     /// </summary>
-    private const int PatientRounds = 4;
+    private const int MaxRoundsWithoutLease = 4;
 
-    private readonly Remembered _remembered = new();
-    private readonly HashSet<NodeRef> _silent = [];
-    private readonly HashSet<NodeRef> _named = []; // By the registry.
-    private Instant _lastNotifyOfPredecessor = Instant.Never;
-    private Instant _silentUntil = Instant.Never;
-    private Instant _lastHeard = Instant.Never;
-    private NodeRef? _hurriedBehind;
+    /// <summary>The nodes in the registry's latest table.</summary>
+    private readonly HashSet<NodeRef> _registered = [];
+
+    /// <summary>Nodes that have just failed or left, which the registry may still list.</summary>
+    private readonly HashSet<NodeRef> _recentlyRemoved = [];
+
+    private Instant _recentlyRemovedUntil = Instant.Never;
+    private Instant _predecessorLeaseStart = Instant.Never;
+    private Instant _lastMessage = Instant.Never;
     private int _roundsWithoutLease;
-    private bool _isAccepted;
-    private bool _isStabilizing;
-    private bool _again;
-    private bool _asksAtHome;
 
     public Standing Standing { get; set; } = Standing.Outside;
 
-    /// <summary>Whether other nodes may rely on this one.</summary>
     public bool IsOnRing => Standing is Standing.Member or Standing.Leaving;
 
-    /// <summary>Grows whenever the nodes behind this one change.</summary>
+    /// <summary>Whether a successor or the registry has accepted this node, or it is the only node.</summary>
+    public bool IsAccepted { get; set; }
+
+    /// <summary>Increases whenever the successor list changes.</summary>
     public int Changes { get; private set; }
 
-    /// <summary>
-    /// The addresses of nodes that speak the classic protocol only: they are not asked and do not ask.
-    /// </summary>
+    /// <summary>The addresses of nodes that speak only the classic protocol, which has no leases or replicas.</summary>
     public HashSet<string> Classic { get; } = [];
 
-    /// <summary>
-    /// Whether the successor has been told that this node goes: from then on only that one may serve the range.
-    /// </summary>
+    /// <summary>Addresses that may lead to parts of the ring that this node has lost contact with.</summary>
+    public Remembered LostAddresses { get; } = new();
+
+    /// <summary>When this node took over the whole ring because all other nodes had become unreachable.</summary>
+    public Instant IsolatedAt { get; private set; } = Instant.Never;
+
+    /// <summary>Whether this node has offered its range to a successor, which may already be serving it.</summary>
     public bool IsHandingOver { get; set; }
 
-    /// <summary>Who has the keys of this node since it is leaving; null before.</summary>
+    /// <summary>The node that has accepted this node's range, or null.</summary>
     public NodeRef? Heir { get; private set; }
 
-    /// <summary>Whether this node may answer from what it holds of its range.</summary>
+    /// <summary>Whether this node may serve reads in its range.</summary>
     public bool MayRead => IsOnRing && range.HasLease && !IsHandingOver;
 
-    /// <summary>Whether it may change its keys: a node that leaves saves nothing more, its heir does.</summary>
+    /// <summary>Whether this node may serve writes in its range.</summary>
     public bool MayWrite => MayRead && Standing == Standing.Member;
 
-    /// <summary>The keys are another node's from now on, and so is what comes here for them.</summary>
-    public void Bequeath(NodeRef heir)
-    {
-        Heir = heir;
-        Changes++;
-    }
+    public bool IsClassic(NodeRef other) => Classic.Contains(other.Address);
 
-    /// <summary>
-    /// Whether the node behind may have given the places from here on to another one, while this one stood still.
-    /// </summary>
-    /// <remarks>Where nobody agrees for some rounds all stood still, and somebody has to begin.</remarks>
-    private bool MayBeReplaced => !node.Options.TableIsGiven && !range.HasLease && _roundsWithoutLease < PatientRounds;
-
+    /// <summary>Starts a new ring that consists of this node.</summary>
     public void Create()
     {
         Standing = Standing.Member;
-        _isAccepted = true;
+        IsAccepted = true;
         range.OwnEverything();
         Changes++;
     }
 
-    /// <summary>Takes a place in a ring that is whole and where all others stand as well.</summary>
+    /// <summary>Takes a position in a ring whose routing tables were computed in advance.</summary>
     public void Place(NodeRef? predecessor, IReadOnlyList<NodeRef> successors, IReadOnlyList<NodeRef> fingers)
     {
         Create();
@@ -111,579 +99,257 @@ internal sealed class Membership(NodeContext node, Questions questions, RoutingT
             return;
         }
 
-        table.Predecessor = predecessor;
-        _lastNotifyOfPredecessor = node.Now;
-        table.SetSuccessors(null, successors);
+        SetPredecessor(predecessor);
+        SetSuccessors(null, successors);
         for (var i = 0; i < fingers.Count; i++)
         {
             table.SetFinger(i, fingers[i]);
         }
-
-        range.EndOwningEverything();
-        range.MoveStart(predecessor.Id);
     }
 
-    /// <summary>An address that was heard of and may lead to parts of the ring that this one has lost.</summary>
-    public void Remember(string address) => _remembered.Add(address);
-
-    /// <summary>
-    /// Takes over the place between two nodes that a join has found, unless it was given up meanwhile.
-    /// </summary>
-    public void Enter(NodeRef? predecessor, RingId rangeStart, NodeRef successor, IReadOnlyList<NodeRef> behind)
+    /// <summary>Takes the position that a join has found. The successor has yet to accept it.</summary>
+    public void Enter(NodeRef? predecessor, RingId rangeStart, NodeRef successor, IReadOnlyList<NodeRef> following)
     {
-        if (Standing != Standing.Joining)
-        {
-            return;
-        }
-
         Standing = Standing.Member;
-        _isAccepted = false;
+        IsAccepted = false;
         table.Predecessor = predecessor;
-        _lastNotifyOfPredecessor = node.Now;
-        table.SetSuccessors(successor, behind);
+        RenewPredecessorLease();
+        SetSuccessors(successor, following);
         range.EndOwningEverything();
         range.MoveStart(rangeStart);
-        Changes++;
-        NotifySuccessor();
-        if (predecessor is not null && !Classic.Contains(predecessor.Address))
+    }
+
+    /// <summary>Takes the neighbors and fingers from the registry's table.</summary>
+    /// <param name="predecessor">The predecessor according to the registry, or null if this node is alone.</param>
+    /// <param name="others">The other nodes, in any order.</param>
+    /// <param name="unreachable">Further registered nodes that have never responded.</param>
+    public void Install(NodeRef? predecessor, IReadOnlyList<NodeRef> others, IReadOnlyCollection<NodeRef> unreachable)
+    {
+        IsAccepted = true;
+        if (_recentlyRemovedUntil < node.Now)
         {
-            node.Send(predecessor, new LookBehind());
+            _recentlyRemoved.Clear();
+        }
+
+        _registered.Clear();
+        _registered.UnionWith(others);
+        _registered.UnionWith(unreachable);
+
+        var live = SortClockwise(others);
+        live.RemoveAll(_recentlyRemoved.Contains);
+        SetSuccessors(null, live);
+        for (var i = 0; i < table.Fingers.Count; i++)
+        {
+            var start = node.Options.Space.FingerStart(node.Self.Id, i);
+            table.SetFinger(i, live.Find(other => start.IsIn(node.Self.Id, other.Id)) ?? node.Self);
+        }
+
+        if (predecessor is not null && predecessor != node.Self && !_recentlyRemoved.Contains(predecessor))
+        {
+            SetPredecessor(predecessor);
+            FallBackToPredecessor();
+        }
+        else if (live.Count > 0)
+        {
+            SetPredecessor(live[^1]);
+        }
+        else
+        {
+            table.Predecessor = null;
+            OwnRingIfAlone();
         }
     }
 
-    /// <summary>The time for the next round has come.</summary>
-    public void Tick()
+    /// <summary>Sets the predecessor. This node's range then starts at the predecessor's ID.</summary>
+    public void SetPredecessor(NodeRef predecessor)
     {
-        _roundsWithoutLease = range.HasLease ? 0 : _roundsWithoutLease + 1;
-        Stabilize();
+        if (table.Predecessor != predecessor)
+        {
+            table.Predecessor = predecessor;
+            IsolatedAt = Instant.Never;
+            RenewPredecessorLease();
+            range.EndOwningEverything();
+            range.MoveStart(predecessor.Id);
+        }
     }
 
-    /// <summary>
-    /// One round: is the node behind this one still there, has somebody come between, does it know this one?
-    /// </summary>
-    public void Stabilize()
+    public void SetSuccessors(NodeRef? first, IReadOnlyList<NodeRef> following)
     {
-        _hurriedBehind = null;
-        Round();
-    }
-
-    private void Round()
-    {
-        if (!IsOnRing || IsHandingOver)
+        if (table.SetSuccessors(first, following))
         {
-            // Whoever still stabilised would come back into the gap that its neighbours are closing.
-            _isStabilizing = false;
-            return;
-        }
-
-        CheckPredecessor();
-        if (_isStabilizing)
-        {
-            _again = true;
-            return;
-        }
-
-        if (table.Successors.Count == 0 && table.Predecessor is { } other)
-        {
-            table.SetSuccessors(other, []);
             Changes++;
         }
-
-        if (table.Successors.Count == 0)
-        {
-            Reconnect();
-        }
-        else if (node.Options.TableIsGiven)
-        {
-            NotifySuccessor();
-        }
-        else
-        {
-            _isStabilizing = true;
-            AskSuccessor();
-        }
     }
 
     /// <summary>
-    /// Looks for a nearer successor through others, so that the rings that a broken network made become one again.
+    /// Uses the predecessor as the successor if no other is known. That is correct in a ring of two nodes. In a larger
+    /// ring, stabilization walks backward from there to the real successor.
     /// </summary>
-    /// <remarks>
-    /// It asks nodes that fell silent or by which this one joined, and every other time one of the same host: virtual
-    /// nodes that knew only nodes that died find each other in this way.
-    /// </remarks>
-    public void LookForLostNodes()
+    /// <returns>Whether the successor changed.</returns>
+    public bool FallBackToPredecessor()
     {
-        if (!node.Options.TableIsGiven && IsOnRing && !IsHandingOver)
+        if (table.Successors.Count > 0 || table.Predecessor is not { } predecessor)
         {
-            _asksAtHome = !_asksAtHome;
-            var other = (_asksAtHome ? null : _remembered.Next()) ?? node.Self.Address;
-            new Lookup(node, questions, JustBehind(), found =>
-            {
-                if (found.Path.Count > 0)
-                {
-                    _remembered.Remove(other);
-                }
+            return false;
+        }
 
-                Adopt(found.Owner);
-            }).StartAt(other);
+        SetSuccessors(predecessor, []);
+        return true;
+    }
+
+    /// <summary>Records that a stabilization interval has passed.</summary>
+    public void CountRound() => _roundsWithoutLease = range.HasLease ? 0 : _roundsWithoutLease + 1;
+
+    public void OnMessageReceived() => _lastMessage = node.Now;
+
+    /// <summary>Whether this node knows enough about its own range to confirm the range that precedes it.</summary>
+    public bool CanGrantLeaseTo(NodeRef candidate)
+    {
+        // Without a lease of its own, this node may have been replaced by its successor.
+        var mayBeReplaced =
+            !node.Options.TableIsGiven && !range.HasLease && _roundsWithoutLease < MaxRoundsWithoutLease;
+        if (!IsAccepted || mayBeReplaced)
+        {
+            return false;
+        }
+
+        // A new predecessor changes the range. That is unsafe once the range has been offered to the successor. It is
+        // also unsafe while this node may lack writes, because the new owner would ask this node for them.
+        var mayLackWrites = range.Owns(candidate.Id) && !range.IsAllSettled;
+        return candidate == table.Predecessor || (!IsHandingOver && !mayLackWrites);
+    }
+
+    public void RenewPredecessorLease() => _predecessorLeaseStart = node.Now;
+
+    /// <summary>Whether a node is the predecessor and may still rely on a lease from this node.</summary>
+    public bool MayHoldLease(NodeRef other) =>
+        table.Predecessor == other && node.Now <= _predecessorLeaseStart + node.Options.Lease;
+
+    /// <summary>Ends the predecessor's lease early because that node has reported that it is not in a ring.</summary>
+    public void OnNotOnRing(NodeRef other)
+    {
+        if (table.Predecessor == other)
+        {
+            _predecessorLeaseStart = Instant.Never;
         }
     }
 
-    public void Hear() => _lastHeard = node.Now;
-
-    /// <summary>Answers a node that thinks it stands just before this one.</summary>
-    public void Rectify(NodeRef candidate, Notify notify)
+    /// <summary>Removes a node that did not respond. If it is alive, stabilization adds it again.</summary>
+    /// <remarks>A predecessor stays the predecessor until its lease has expired.</remarks>
+    public void OnUnresponsive(NodeRef other)
     {
-        var old = table.Predecessor;
-        var number = notify.Number;
-        if (!_isAccepted || MayBeReplaced || (candidate != old && range.Owns(candidate.Id) && !range.IsAllSettled))
-        {
-            // It cedes nothing before it knows what it owns and holds: it would give away keys of others, or without
-            // their writes.
-            node.Send(candidate, new Notified(number, null));
-        }
-        else if (
-            candidate == old
-            || candidate == node.Self
-            || (old is not null && IsTrusted(old) && old.Id.IsBetween(notify.RangeStart, candidate.Id))
-        )
-        {
-            Confirm(candidate, number);
-        }
-        else if (old is null || candidate.Id.IsBetween(old.Id, node.Self.Id))
-        {
-            Precede(candidate);
-            Confirm(candidate, number);
-        }
-        else
-        {
-            // The answer does not wait for that of the old one: the candidate would take this node for dead meanwhile.
-            Confirm(candidate, number);
-            questions.Ask(
-                old,
-                asked => new Ping(asked),
-                reply =>
-                {
-                    if (reply is null && table.Predecessor is null)
-                    {
-                        Precede(candidate);
-                        node.Send(candidate, new LookBehind());
-                    }
-                }
-            );
-        }
-    }
-
-    /// <summary>The node before or behind this one goes in order and tells who closes the gap.</summary>
-    public void SeeOff(NodeRef leaver, Leaving leaving)
-    {
-        if (
-            table.Predecessor is { } between
-            && leaving.Successors.Count > 0
-            && leaving.Successors[0] == node.Self
-            && between.Id.IsBetween(leaver.Id, node.Self.Id)
-        )
-        {
-            // The keys came to the wrong node: somebody has come between.
-            node.Send(leaver, new Notified(leaving.Number, between));
-            return;
-        }
-
-        if (table.Predecessor == leaver)
-        {
-            var isLastOther = leaving.Predecessor == node.Self;
-            table.Predecessor = isLastOther ? null : leaving.Predecessor;
-            _lastNotifyOfPredecessor = node.Now;
-            range.MoveStart(isLastOther ? node.Self.Id : leaving.RangeStart);
-        }
-
-        var behind = new List<NodeRef>(table.Successors);
-        behind.Remove(leaver);
-        behind.AddRange(leaving.Successors);
-        table.Forget(leaver);
-        table.SetSuccessors(null, InOrder(behind));
-        _named.Remove(leaver);
-        _silent.Add(leaver);
-        _silentUntil = node.Now + (node.Options.StabilizeInterval * 4);
-        Changes++;
-        BeAloneIfSo();
-        node.Send(leaver, new Farewell(leaving.Number));
-    }
-
-    /// <summary>Somebody did not answer: it is dropped from everything. If it lives it comes back by itself.</summary>
-    public void Drop(NodeRef silent)
-    {
-        var stays = IsTrusted(silent);
-        if (silent == table.Successor)
+        var mayHoldLease = MayHoldLease(other);
+        if (other == table.Successor)
         {
             range.LoseSuccessor();
         }
 
-        if (table.Forget(silent))
-        {
-            table.Predecessor = stays ? silent : table.Predecessor;
-            Changes++;
-            _remembered.Add(silent.Address);
-            if (node.Options.TableIsGiven)
-            {
-                _silent.Add(silent);
-                _silentUntil = node.Now + (node.Options.StabilizeInterval * 4);
-            }
-
-            BeAloneIfSo();
-        }
-    }
-
-    /// <summary>A node says that it is on no ring: nothing it was promised counts any more.</summary>
-    public void Distrust(NodeRef outside)
-    {
-        if (table.Predecessor == outside)
-        {
-            _lastNotifyOfPredecessor = Instant.Never;
-        }
-    }
-
-    /// <summary>
-    /// The connection to an address broke: whoever is behind it may be dropped without waiting for its lease.
-    /// </summary>
-    public void Lose(string address)
-    {
-        _lastNotifyOfPredecessor = table.Predecessor?.Address == address ? Instant.Never : _lastNotifyOfPredecessor;
-        var lost = new List<NodeRef>();
-        foreach (var known in table.Known())
-        {
-            if (known.Address == address)
-            {
-                lost.Add(known);
-            }
-        }
-
-        if (table.Predecessor is { } before && before.Address == address)
-        {
-            lost.Add(before);
-        }
-
-        foreach (var gone in lost)
-        {
-            Drop(gone);
-        }
-
-        if (lost.Count > 0 && Standing == Standing.Member)
-        {
-            Stabilize();
-        }
-    }
-
-    /// <summary>Takes the table of a registry. Nodes that did not answer lately are left out.</summary>
-    /// <param name="predecessor">The node before this one; null when it is alone.</param>
-    /// <param name="all">All other nodes that are known, in any order.</param>
-    /// <param name="silent">Others that have never answered.</param>
-    public void Install(NodeRef? predecessor, IReadOnlyList<NodeRef> all, IReadOnlyCollection<NodeRef> silent)
-    {
-        _isAccepted = true; // By the registry.
-        if (_silentUntil < node.Now)
-        {
-            _silent.Clear();
-        }
-
-        _named.Clear();
-        _named.UnionWith(all);
-        _named.UnionWith(silent);
-
-        var living = new List<NodeRef>();
-        foreach (var other in all)
-        {
-            if (other != node.Self && !_silent.Contains(other))
-            {
-                living.Add(other);
-            }
-        }
-
-        var ordered = InOrder(living);
-        var before =
-            predecessor is not null && predecessor != node.Self && !_silent.Contains(predecessor) ? predecessor
-            : ordered.Count > 0 ? ordered[^1]
-            : null;
-        if (!Same(table.Successors, ordered.GetRange(0, System.Math.Min(ordered.Count, node.Options.Successors))))
-        {
-            table.SetSuccessors(null, ordered);
-            Changes++;
-        }
-
-        SetFingers(ordered);
-        Precede(before);
-    }
-
-    /// <summary>Tells the node behind this one who stands before it. Its agreement is the lease.</summary>
-    public void NotifySuccessor()
-    {
-        var successor = table.Successor;
-        if (successor == node.Self || IsHandingOver)
+        if (!table.Forget(other))
         {
             return;
         }
 
-        var sent = node.Now;
-        if (Classic.Contains(successor.Address))
+        if (mayHoldLease)
         {
-            range.Grant(sent, successor);
+            table.Predecessor = other;
+        }
+
+        Changes++;
+        LostAddresses.Add(other.Address);
+        IgnoreInRegistry(other);
+        OwnRingIfAlone();
+    }
+
+    /// <summary>Removes the nodes at an address whose connection broke, without waiting for their leases.</summary>
+    /// <returns>Whether any node was removed.</returns>
+    public bool OnConnectionLost(string address)
+    {
+        var lost = new List<NodeRef>(table.Known());
+        lost.RemoveAll(known => known.Address != address);
+        if (table.Predecessor is { } predecessor && predecessor.Address == address)
+        {
+            _predecessorLeaseStart = Instant.Never;
+            lost.Add(predecessor);
+        }
+
+        lost.ForEach(OnUnresponsive);
+        return lost.Count > 0;
+    }
+
+    /// <summary>Extends this node's range over the range of a leaving node, if the two are adjacent.</summary>
+    public void TakeOverRange(NodeRef leaver, Leaving leaving)
+    {
+        var isAdjacent = table.Predecessor is { } predecessor ? predecessor == leaver : !range.Owns(leaver.Id);
+        if (!isAdjacent)
+        {
             return;
         }
 
-        questions.Ask(
-            successor,
-            number => new Notify(number, range.Start),
-            reply =>
-            {
-                if (reply is not Notified { Predecessor: { } before } || IsHandingOver || successor != table.Successor)
-                {
-                    return;
-                }
-
-                if (before == node.Self)
-                {
-                    _isAccepted = true;
-                    range.Grant(sent, successor);
-                }
-                else if (!node.Options.TableIsGiven)
-                {
-                    HearOf(before, successor);
-                }
-            }
-        );
+        // The leaving node's predecessor may hold a lease from it, which this node must now honor.
+        var isOnlyOtherNode = leaving.Predecessor == node.Self;
+        table.Predecessor = isOnlyOtherNode ? null : leaving.Predecessor;
+        RenewPredecessorLease();
+        range.MoveStart(isOnlyOtherNode ? node.Self.Id : leaving.RangeStart);
     }
 
-    /// <summary>The node behind this one has somebody else before it.</summary>
-    private void HearOf(NodeRef other, NodeRef successor)
+    /// <summary>Replaces a node that has left with its successors.</summary>
+    public void OnLeft(NodeRef leaver, IReadOnlyList<NodeRef> itsSuccessors)
     {
-        if (other.Id.IsBetween(node.Self.Id, successor.Id))
-        {
-            // Once for each successor: if the other one does not answer, the next round comes soon enough.
-            if (_hurriedBehind != successor)
-            {
-                _hurriedBehind = successor;
-                Round();
-            }
-        }
-        else if (other.Id.IsBetween(range.Start, node.Self.Id))
-        {
-            // It was there first: what lies before it is not this node's.
-            Precede(other);
-            NotifySuccessor();
-        }
+        table.Forget(leaver);
+        table.SetSuccessors(null, SortClockwise([.. table.Successors, .. itsSuccessors]));
+        Changes++;
+        _registered.Remove(leaver);
+        IgnoreInRegistry(leaver);
+        OwnRingIfAlone();
     }
 
-    private void AskSuccessor()
+    /// <summary>Records the node that has accepted this node's range. Operations are forwarded to it.</summary>
+    public void SetHeir(NodeRef heir)
     {
-        var successor = table.Successor;
-        if (successor == node.Self)
+        Heir = heir;
+        Changes++;
+    }
+
+    /// <summary>Takes over the whole ring if no other node is known any more.</summary>
+    public void OwnRingIfAlone()
+    {
+        // If the registry lists other nodes and messages arrived recently, the fault is probably at this node.
+        var othersMayBeAlive = _registered.Count > 0 && node.Now <= _lastMessage + (node.Options.OperationTimeout * 2);
+        if (!IsOnRing || !table.IsAlone || table.Known().Count > 0 || othersMayBeAlive)
         {
-            EndRound();
             return;
         }
 
-        questions.Ask(
-            successor,
-            number => new AskNeighbours(number),
-            reply =>
+        if (!range.IsWholeRing)
+        {
+            if (Standing == Standing.Leaving)
             {
-                if (reply is not Neighbours neighbours)
-                {
-                    // It was dropped; the next one in the list is asked.
-                    AskSuccessor();
-                    return;
-                }
-
-                SetSuccessors(successor, neighbours.Successors);
-                if (neighbours.Predecessor is { } between && between.Id.IsBetween(node.Self.Id, successor.Id))
-                {
-                    AskNewSuccessor(between);
-                }
-                else
-                {
-                    EndRound();
-                }
+                // A leaving node keeps looking for a node that takes its keys.
+                return;
             }
-        );
+
+            IsolatedAt = node.Now;
+        }
+
+        IsAccepted = true;
+        range.OwnEverything();
     }
 
-    /// <summary>Somebody has come between: its list is adopted if it answers.</summary>
-    private void AskNewSuccessor(NodeRef between) =>
-        questions.Ask(
-            between,
-            number => new AskNeighbours(number),
-            reply =>
-            {
-                if (reply is Neighbours neighbours)
-                {
-                    SetSuccessors(between, neighbours.Successors);
-                }
-
-                EndRound();
-            }
-        );
-
-    private void EndRound()
+    private void IgnoreInRegistry(NodeRef removed)
     {
-        _isStabilizing = false;
-        NotifySuccessor();
-        if (_again)
+        if (node.Options.TableIsGiven)
         {
-            _again = false;
-            Round();
+            _recentlyRemoved.Add(removed);
+            _recentlyRemovedUntil = node.Now + (node.Options.StabilizeInterval * 4);
         }
     }
 
-    private void SetSuccessors(NodeRef first, IReadOnlyList<NodeRef> behind)
-    {
-        var before = new List<NodeRef>(table.Successors);
-        table.SetSuccessors(first, behind);
-        if (!Same(before, table.Successors))
-        {
-            Changes++;
-        }
-    }
-
-    private void CheckPredecessor()
-    {
-        if (table.Predecessor is { } predecessor && !IsTrusted(predecessor) && !Classic.Contains(predecessor.Address))
-        {
-            questions.Ask(predecessor, number => new Ping(number), _ => { });
-        }
-    }
-
-    /// <summary>A predecessor that has this node's word may rely on it for the time of a lease.</summary>
-    private bool IsTrusted(NodeRef predecessor) =>
-        table.Predecessor == predecessor && node.Now <= _lastNotifyOfPredecessor + node.Options.Lease;
-
-    private void Confirm(NodeRef candidate, ulong number)
-    {
-        if (table.Predecessor == candidate)
-        {
-            _lastNotifyOfPredecessor = node.Now;
-        }
-
-        node.Send(candidate, new Notified(number, table.Predecessor));
-    }
-
-    private void Precede(NodeRef? predecessor)
-    {
-        if (predecessor is null)
-        {
-            table.Predecessor = null;
-            BeAloneIfSo();
-            return;
-        }
-
-        if (table.Predecessor != predecessor)
-        {
-            table.Predecessor = predecessor;
-            _lastNotifyOfPredecessor = node.Now;
-            range.EndOwningEverything();
-            range.MoveStart(predecessor.Id);
-            if (table.Successors.Count == 0)
-            {
-                table.SetSuccessors(predecessor, []);
-                Changes++;
-                NotifySuccessor();
-            }
-        }
-    }
-
-    /// <remarks>
-    /// Where the registry names others, and some spoke to this node lately, it is this node that hears badly.
-    /// </remarks>
-    private void BeAloneIfSo()
-    {
-        if (
-            IsOnRing
-            && table.IsAlone
-            && table.Known().Count == 0
-            && (_named.Count == 0 || _lastHeard + (node.Options.OperationTimeout * 2) < node.Now)
-        )
-        {
-            _isAccepted = true; // There is nobody left who could.
-            range.OwnEverything();
-        }
-    }
-
-    /// <summary>All successors are gone at once: what else is known leads back to the ring.</summary>
-    private void Reconnect()
-    {
-        if (table.Known().Count == 0)
-        {
-            BeAloneIfSo();
-            return;
-        }
-
-        _isStabilizing = true;
-        new Lookup(node, questions, JustBehind(), found =>
-        {
-            _isStabilizing = false;
-            Adopt(found.Owner);
-            BeAloneIfSo();
-        }).StartHere(new Step(0, Owns: false, null, table.Known(), []));
-    }
-
-    private void Adopt(NodeRef? candidate)
-    {
-        if (
-            candidate is not null
-            && candidate != node.Self
-            && (table.Successors.Count == 0 || candidate.Id.IsBetween(node.Self.Id, table.Successor.Id))
-        )
-        {
-            questions.Ask(
-                candidate,
-                number => new AskNeighbours(number),
-                reply =>
-                {
-                    if (reply is Neighbours neighbours)
-                    {
-                        range.EndOwningEverything();
-                        SetSuccessors(candidate, neighbours.Successors);
-                        NotifySuccessor();
-                    }
-                }
-            );
-        }
-    }
-
-    private RingId JustBehind() => node.Self.Id + RingId.PowerOfTwo(RingId.Bits - node.Options.Space.Bits);
-
-    private void SetFingers(List<NodeRef> ordered)
-    {
-        for (var i = 0; i < table.Fingers.Count; i++)
-        {
-            var start = node.Options.Space.FingerStart(node.Self.Id, i);
-            table.SetFinger(i, ordered.Find(other => start.IsIn(node.Self.Id, other.Id)) ?? node.Self);
-        }
-    }
-
-    /// <summary>The others among some nodes, clockwise, each once.</summary>
-    private List<NodeRef> InOrder(IEnumerable<NodeRef> others)
+    /// <summary>Sorts nodes by their clockwise distance from this node, without duplicates or this node.</summary>
+    private List<NodeRef> SortClockwise(IReadOnlyList<NodeRef> others)
     {
         var nodes = new List<NodeRef>(new HashSet<NodeRef>(others));
         nodes.Remove(node.Self);
         nodes.Sort((left, right) => (left.Id - node.Self.Id).CompareTo(right.Id - node.Self.Id));
         return nodes;
-    }
-
-    private static bool Same(IReadOnlyList<NodeRef> left, IReadOnlyList<NodeRef> right)
-    {
-        if (left.Count != right.Count)
-        {
-            return false;
-        }
-
-        for (var i = 0; i < left.Count; i++)
-        {
-            if (left[i] != right[i])
-            {
-                return false;
-            }
-        }
-
-        return true;
     }
 }

@@ -65,10 +65,13 @@ internal sealed record Notified(ulong Number, NodeRef? Predecessor) : Reply(Numb
 /// <summary>There is somebody new behind you: look at once.</summary>
 internal sealed record LookBehind : RingMessage;
 
-/// <summary>I go. My keys are with my successor; these are my neighbours.</summary>
+/// <summary>
+/// Announces that the sender leaves. Sent to its first successor, this offers the sender's range. Sent to its
+/// predecessor, it reports that the offer was accepted.
+/// </summary>
 /// <remarks>
-/// Answered by <see cref="Farewell"/>, or by <see cref="Notified"/> when somebody else stands before the one that was
-/// told.
+/// <see cref="Farewell"/> accepts. <see cref="Notified"/> rejects an offer: it names a closer successor, or no node if
+/// the sender should try again later.
 /// </remarks>
 internal sealed record Leaving(ulong Number, NodeRef? Predecessor, RingId RangeStart, IReadOnlyList<NodeRef> Successors)
     : Question(Number);
@@ -80,13 +83,22 @@ internal sealed record Farewell(ulong Number) : Reply(Number);
 /// <param name="ChargeFrom">
 /// Where the range of the asker begins, if the other one is to hold a copy of it from now on.
 /// </param>
-internal sealed record Hold(ulong Number, IReadOnlyList<Entry> Entries, RingId? ChargeFrom) : Question(Number);
+/// <param name="IsHandover">Whether the sender is leaving. The receiver then stores entries of any range.</param>
+internal sealed record Hold(ulong Number, IReadOnlyList<Entry> Entries, RingId? ChargeFrom, bool IsHandover = false)
+    : Question(Number);
 
 /// <summary>They are held.</summary>
 /// <param name="Newer">What the answering node has instead of some of them.</param>
 /// <param name="RangeStart">Where the range begins that it owns, excluded; it ends with the node itself.</param>
 /// <param name="IsFull">It has no room; what would make its store larger was not taken.</param>
-internal sealed record Held(ulong Number, IReadOnlyList<Entry> Newer, RingId RangeStart, bool IsFull) : Reply(Number);
+/// <param name="MustKeep">Whether the sender must keep its strays, because they are not safely replicated yet.</param>
+internal sealed record Held(
+    ulong Number,
+    IReadOnlyList<Entry> Newer,
+    RingId RangeStart,
+    bool IsFull,
+    bool MustKeep = false
+) : Reply(Number);
 
 /// <summary>Give me these entries.</summary>
 internal sealed record Fetch(ulong Number, IReadOnlyList<EntryName> Names) : Question(Number);

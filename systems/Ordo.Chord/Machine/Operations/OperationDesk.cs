@@ -14,9 +14,9 @@ namespace Ordo.Chord.Machine.Operations;
 /// </remarks>
 internal sealed class OperationDesk(
     NodeContext node,
-    Questions questions,
     RoutingTable table,
     Membership membership,
+    ChordProtocol protocol,
     KeyRange range,
     OwnedKeys owned
 )
@@ -37,9 +37,6 @@ internal sealed class OperationDesk(
     private readonly Queue<(Instant Until, Operation Operation)> _parked = new();
     private long _openBytes;
     private ulong _last = node.Random.NextBits() >> 1; // Outcomes for an earlier life of this node find no operation.
-
-    /// <summary>How a lookup is begun here.</summary>
-    public Func<RingId, Step> Own { get; set; } = _ => throw new InvalidOperationException();
 
     /// <summary>When the next operation is to be tried again.</summary>
     public Instant NextDue => _due.TryPeek(out var first) ? first.At : Instant.Forever;
@@ -182,7 +179,7 @@ internal sealed class OperationDesk(
     }
 
     /// <summary>
-    /// The next node on the way (specs/s08 §5), and whether it owns the place, as the list of successors tells.
+    /// The next node on the way, and whether it owns the place, as the list of successors tells.
     /// </summary>
     private NodeRef? NextNode(Operation operation, out bool isOwner)
     {
@@ -204,10 +201,10 @@ internal sealed class OperationDesk(
         }
 
         isOwner = false;
-        return table.ClosestTo(place);
+        return protocol.ClosestPrecedingFinger(place);
     }
 
-    private void TryStepByStep(Operation operation) => new Lookup(node, questions, operation.Place, found =>
+    private void TryStepByStep(Operation operation) => protocol.FindSuccessor(operation.Place, found =>
         {
             if (found.Owner is null || !_open.ContainsKey(operation.Number))
             {
@@ -223,7 +220,7 @@ internal sealed class OperationDesk(
             {
                 node.Send(found.Owner, operation with { Path = path[..^1], IsAtOwner = true, IsRepeat = true });
             }
-        }).StartHere(Own(operation.Place));
+        });
 
     private void EndUnknown(Operation operation)
     {

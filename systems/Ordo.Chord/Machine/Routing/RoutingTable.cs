@@ -1,175 +1,125 @@
 namespace Ordo.Chord.Machine.Routing;
 
-/// <summary>
-/// The nodes that a node knows, and which of them is nearest to a place; <c>Maintenance</c> keeps it true.
-/// </summary>
-internal sealed class RoutingTable
+/// <summary>A node's predecessor, successor list and finger table.</summary>
+internal sealed class RoutingTable(ChordOptions options, NodeRef self)
 {
-    private readonly ChordOptions _options;
-    private readonly NodeRef _self;
-    private readonly NodeRef?[] _fingers;
-    private readonly List<NodeRef> _successors = [];
-    private NodeRef[] _known = [];
-    private RingId[] _ways = [];
-    private bool _isStale;
+    private readonly NodeRef?[] _fingers = new NodeRef?[options.Space.Bits];
+    private List<NodeRef> _successors = [];
+    private List<NodeRef>? _known;
 
-    public RoutingTable(ChordOptions options, NodeRef self)
-    {
-        _options = options;
-        _self = self;
-        _fingers = new NodeRef?[options.Space.Bits];
-    }
-
-    /// <summary>The node before this one; null while none is known.</summary>
+    /// <summary>The previous node on the ring, or null if it is unknown.</summary>
     public NodeRef? Predecessor { get; set; }
 
-    /// <summary>The nodes behind this one, in order, never itself; empty when it is alone.</summary>
+    /// <summary>The next nodes on the ring, in clockwise order. The list never contains this node.</summary>
     public IReadOnlyList<NodeRef> Successors => _successors;
 
-    /// <summary>The node behind this one; itself when it is alone.</summary>
-    public NodeRef Successor => _successors.Count > 0 ? _successors[0] : _self;
+    /// <summary>The next node on the ring, or this node if it knows no other.</summary>
+    public NodeRef Successor => _successors.Count > 0 ? _successors[0] : self;
 
     /// <summary>
-    /// The fingers: that of number i is the first node at 2^i places after this one or behind. Null while it is
-    /// unknown.
+    /// Finger i is the first node at least 2^i after this one. It is null if that node is unknown or is this node.
     /// </summary>
     public IReadOnlyList<NodeRef?> Fingers => _fingers;
 
     public bool IsAlone => _successors.Count == 0 && Predecessor is null;
 
-    /// <summary>
-    /// Takes the nodes behind this one, up to the first that does not go on clockwise or comes past this node.
-    /// </summary>
-    public void SetSuccessors(NodeRef? first, IEnumerable<NodeRef> behind)
+    /// <summary>Replaces the successor list. It ends before the first node that is out of clockwise order.</summary>
+    /// <returns>Whether the list changed.</returns>
+    public bool SetSuccessors(NodeRef? first, IReadOnlyList<NodeRef> following)
     {
-        _successors.Clear();
-        if (first is not null)
+        var successors = new List<NodeRef>(following.Count + 1);
+        if (first is not null && first.Id != self.Id)
         {
-            Append(first);
+            successors.Add(first);
         }
 
-        foreach (var node in behind)
+        for (var i = 0; i < following.Count && successors.Count < options.Successors; i++)
         {
-            if (!Append(node))
+            var last = successors.Count > 0 ? successors[^1] : self;
+            if (!following[i].Id.IsBetween(last.Id, self.Id))
             {
                 break;
             }
+
+            successors.Add(following[i]);
         }
 
-        _isStale = true;
+        if (HasSuccessors(successors))
+        {
+            return false;
+        }
+
+        _successors = successors;
+        _known = null;
+        return true;
     }
 
     public void SetFinger(int index, NodeRef node)
     {
-        if (_fingers[index] != node)
+        var finger = node == self ? null : node;
+        if (_fingers[index] != finger)
         {
-            _fingers[index] = node == _self ? null : node;
-            _isStale = true;
+            _fingers[index] = finger;
+            _known = null;
         }
     }
 
-    /// <summary>Takes a node out of everything.</summary>
-    /// <returns>Whether it stood anywhere.</returns>
+    /// <summary>Removes a node from every part of the table.</summary>
+    /// <returns>Whether the table contained the node.</returns>
     public bool Forget(NodeRef node)
     {
-        var stood = _successors.Remove(node);
+        var wasKnown = _successors.Remove(node);
         for (var i = 0; i < _fingers.Length; i++)
         {
             if (_fingers[i] == node)
             {
                 _fingers[i] = null;
-                stood = true;
+                wasKnown = true;
             }
         }
 
         if (Predecessor == node)
         {
             Predecessor = null;
-            stood = true;
+            wasKnown = true;
         }
 
-        _isStale |= stood;
-        return stood;
+        _known = null;
+        return wasKnown;
     }
 
-    /// <summary>
-    /// The known nodes between this one and a place, that place included, the nearest to the place first.
-    /// </summary>
-    public void Closest(RingId place, int max, List<NodeRef> into)
-    {
-        Refresh();
-        into.Clear();
-        for (var i = LastAtOrBefore(place); i >= 0 && into.Count < max; i--)
-        {
-            into.Add(_known[i]);
-        }
-    }
-
-    /// <summary>
-    /// The known node nearest to a place on the way to it, that place included; null when there is none.
-    /// </summary>
-    public NodeRef? ClosestTo(RingId place)
-    {
-        Refresh();
-        var at = LastAtOrBefore(place);
-        return at < 0 ? null : _known[at];
-    }
-
-    /// <summary>All nodes that are known, clockwise.</summary>
+    /// <summary>Returns the successors and fingers in clockwise order, with one node for each ID.</summary>
     public IReadOnlyList<NodeRef> Known()
     {
-        Refresh();
-        return _known;
-    }
-
-    private int LastAtOrBefore(RingId place)
-    {
-        // The node's own place is a whole turn away, not none.
-        var way = place - _self.Id;
-        if (way == RingId.Zero)
+        if (_known is not null)
         {
-            return _known.Length - 1;
+            return _known;
         }
 
-        var at = Array.BinarySearch(_ways, way);
-        return at >= 0 ? at : ~at - 1;
-    }
-
-    private bool Append(NodeRef node)
-    {
-        var last = _successors.Count > 0 ? _successors[^1].Id : _self.Id;
-        if (_successors.Count >= _options.Successors || !node.Id.IsBetween(last, _self.Id))
+        var known = new List<NodeRef>(_successors);
+        NodeRef? previous = null;
+        foreach (var finger in _fingers)
         {
-            return false;
-        }
-
-        _successors.Add(node);
-        return true;
-    }
-
-    private void Refresh()
-    {
-        if (!_isStale)
-        {
-            return;
-        }
-
-        _isStale = false;
-        var known = new SortedDictionary<RingId, NodeRef>();
-        foreach (var node in _successors)
-        {
-            known[node.Id - _self.Id] = node;
-        }
-
-        foreach (var node in _fingers)
-        {
-            if (node is not null)
+            if (finger is not null && finger != previous && !known.Exists(other => other.Id == finger.Id))
             {
-                known.TryAdd(node.Id - _self.Id, node);
+                known.Add(finger);
             }
+
+            previous = finger;
         }
 
-        _known = [.. known.Values];
-        _ways = [.. known.Keys];
+        known.Sort((left, right) => (left.Id - self.Id).CompareTo(right.Id - self.Id));
+        return _known = known;
+    }
+
+    private bool HasSuccessors(List<NodeRef> successors)
+    {
+        var isSame = successors.Count == _successors.Count;
+        for (var i = 0; isSame && i < successors.Count; i++)
+        {
+            isSame = successors[i] == _successors[i];
+        }
+
+        return isSame;
     }
 }

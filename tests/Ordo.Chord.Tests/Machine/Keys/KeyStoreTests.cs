@@ -80,7 +80,10 @@ public sealed class KeyStoreTests
                     one.All().Select(entry => (entry.Name, entry.Text, entry.Version)),
                     other.All().Select(entry => (entry.Name, entry.Text, entry.Version))
                 );
-                Assert.Equal(one.DigestOf(RingId.Zero, RingId.Zero), other.DigestOf(RingId.Zero, RingId.Zero));
+                Assert.Equal(
+                    Parts.Digests(one, RingId.Zero, RingId.Zero),
+                    Parts.Digests(other, RingId.Zero, RingId.Zero)
+                );
             })
             .CheckWithTestSeed();
 
