@@ -25,13 +25,17 @@ internal sealed record ChurnProfile(
 {
     private static readonly int[] Widths = [12, 32, 160, 160, 160];
 
+    /// <summary>Whether only the first host starts, so that one process holds the only copy of every key.</summary>
+    public bool StartsWithOneHost { get; init; }
+
     /// <summary>In a few words.</summary>
     public string About =>
-        $"{Mode}, {Hosts} hosts of {VirtualNodes}, {Options.Replicas} replicas, {Options.Successors} successors, {Options.Space.Bits} bits, {Clients} clients";
+        $"{Mode}, {(StartsWithOneHost ? 1 : Hosts)} hosts of {VirtualNodes}, {Options.Replicas} replicas, {Options.Successors} successors, {Options.Space.Bits} bits, {Clients} clients";
 
     /// <summary>Draws a profile.</summary>
-    public static ChurnProfile Draw(SeededRandom random, ChurnMode? mode = null)
+    public static ChurnProfile Draw(ulong seed, ChurnMode? mode = null)
     {
+        var random = new SeededRandom(seed ^ 0x9E37);
         var chosen = mode ?? (ChurnMode)random.Below(3);
         var replicas = 1 + random.Below(4);
         var hosts =
@@ -58,6 +62,9 @@ internal sealed record ChurnProfile(
             virtualNodes,
             2 + random.Below(6),
             6 + random.Below(10)
-        );
+        )
+        {
+            StartsWithOneHost = virtualNodes > 1 && random.Chance(0.3),
+        };
     }
 }

@@ -1,3 +1,4 @@
+using Ordo.Chord.Machine.Maintenance;
 using Ordo.Chord.Machine.Messages;
 using Ordo.Machine;
 using Ordo.Simulation;
@@ -22,10 +23,10 @@ internal sealed class ChurnRun
     private readonly List<Client> _clients = [];
     private readonly SeededRandom _random;
 
-    private ChurnRun(ulong seed, ChurnMode? mode, TextWriter? trace)
+    private ChurnRun(ulong seed, ChurnProfile profile, TextWriter? trace)
     {
         Seed = seed;
-        Profile = ChurnProfile.Draw(new SeededRandom(seed ^ 0x9E37), mode);
+        Profile = profile;
         _world = new World(seed, Profile.Options, Profile.Network, trace);
         _faults = new Faults(_world, Profile);
         _random = new SeededRandom(_world.Random.NextBits());
@@ -71,9 +72,13 @@ internal sealed class ChurnRun
         $"seed {Seed} ({Profile.About}) at {Simulated.TotalSeconds:F6} s, event {Events}: {Violation!.Message}";
 
     /// <summary>Runs a seed.</summary>
-    public static ChurnRun Run(ulong seed, ChurnMode? mode = null, TextWriter? trace = null)
+    public static ChurnRun Run(ulong seed, ChurnMode? mode = null, TextWriter? trace = null) =>
+        Run(seed, ChurnProfile.Draw(seed, mode), trace);
+
+    /// <summary>Runs a seed with a given profile.</summary>
+    public static ChurnRun Run(ulong seed, ChurnProfile profile, TextWriter? trace = null)
     {
-        var run = new ChurnRun(seed, mode, trace);
+        var run = new ChurnRun(seed, profile, trace);
         try
         {
             run.Run();
@@ -121,6 +126,14 @@ internal sealed class ChurnRun
             }
         }
 
+        // This fault comes last because it often leaves a single host, on which further faults would test little.
+        if (_random.Chance(0.5))
+        {
+            SettleTopology();
+            _faults.LeaveRightAfterJoin();
+            _world.Run(TimeSpan.FromSeconds(3));
+        }
+
         _faults.End();
         _faults.CountMessages();
         StopClients();
@@ -155,12 +168,12 @@ internal sealed class ChurnRun
         var ring = new RingView(_world);
         foreach (var node in _world.Nodes())
         {
-            if (!node.IsOnRing && node.Machine.Standing == Ordo.Chord.Machine.Maintenance.Standing.Joining)
+            if (!node.IsOnRing && node.Machine.Standing == Standing.Joining)
             {
                 return $"{node.Self} is still joining: {node.Machine.JoinProblem}";
             }
 
-            if (node.IsOnRing && node.Machine.Standing == Ordo.Chord.Machine.Maintenance.Standing.Leaving)
+            if (node.IsOnRing && node.Machine.Standing == Standing.Leaving)
             {
                 return $"{node.Self} is still leaving";
             }

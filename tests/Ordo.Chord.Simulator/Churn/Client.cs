@@ -7,10 +7,12 @@ namespace Ordo.Chord.Simulator;
 internal sealed class Client(World world, History history, HotKeys keys, int number)
 {
     private static readonly TimeSpan MaxThinking = TimeSpan.FromMilliseconds(60);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(12);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(12);
 
     private readonly SeededRandom _random = new(world.Random.NextBits());
     private readonly List<SimNode> _members = [];
+    private (string Key, KeyOperation Operation)? _pending;
+    private bool _isTimerSet;
     private long _texts;
 
     /// <summary>Whether it begins nothing more.</summary>
@@ -40,29 +42,51 @@ internal sealed class Client(World world, History history, HotKeys keys, int num
         var text = kind is OperationKind.Save or OperationKind.Put ? $"{number}.{++_texts}" : null;
         var operation = new KeyOperation(kind, text, world.Now);
         history.Add(key, operation);
-        var isOver = false;
+        _pending = (key, operation);
         node.Submit(kind, key, text, outcome =>
         {
-            if (!isOver)
+            if (_pending?.Operation == operation)
             {
-                isOver = true;
                 operation.Finish(world.Now, outcome.Kind, outcome.Text);
                 Answered += operation.IsCertain ? 1 : 0;
-                keys.Note(key, operation);
-                Start();
+                EndOperation();
             }
         });
 
-        // Its node may die with the operation: then nobody ever tells how it ended.
-        world.Events.After(Patience, () =>
+        if (!_isTimerSet)
         {
-            if (!isOver)
-            {
-                isOver = true;
-                keys.Note(key, operation);
-                Start();
-            }
-        });
+            CheckTimeout();
+        }
+    }
+
+    /// <summary>
+    /// Gives up on an operation whose node has crashed. One timer serves all operations, which keeps the event queue
+    /// small.
+    /// </summary>
+    private void CheckTimeout()
+    {
+        _isTimerSet = false;
+        if (_pending is not { Operation: var operation })
+        {
+            return;
+        }
+
+        if (world.Now >= operation.Begin + Timeout)
+        {
+            EndOperation();
+            return;
+        }
+
+        _isTimerSet = true;
+        world.Events.At(operation.Begin + Timeout, CheckTimeout);
+    }
+
+    private void EndOperation()
+    {
+        var (key, operation) = _pending!.Value;
+        _pending = null;
+        keys.Note(key, operation);
+        Start();
     }
 
     private OperationKind Draw() =>

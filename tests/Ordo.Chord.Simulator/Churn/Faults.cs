@@ -1,5 +1,7 @@
+using Ordo.Chord.Machine;
 using Ordo.Chord.Machine.Maintenance;
 using Ordo.Machine;
+using Ordo.Simulation;
 
 namespace Ordo.Chord.Simulator;
 
@@ -7,6 +9,7 @@ namespace Ordo.Chord.Simulator;
 internal sealed class Faults(World world, ChurnProfile profile)
 {
     private static readonly TimeSpan Gone = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan JoinLimit = TimeSpan.FromSeconds(60);
 
     private readonly SeededRandom _random = new(world.Random.NextBits());
     private readonly Dictionary<string, long> _totals = [];
@@ -20,6 +23,7 @@ internal sealed class Faults(World world, ChurnProfile profile)
         "join with an end at once",
         "leave",
         "leave of neighbours",
+        "leave right after a join",
         "crash",
         "crash of neighbours",
         "silent crash",
@@ -58,8 +62,28 @@ internal sealed class Faults(World world, ChurnProfile profile)
 
         for (var i = 1; i < profile.Hosts; i++)
         {
-            Join(AddHost());
+            var host = AddHost();
+            if (!profile.StartsWithOneHost)
+            {
+                Join(host, through: [first]);
+            }
         }
+    }
+
+    /// <summary>Lets a host join. As soon as it is in the ring, some or all of the other hosts leave at once.</summary>
+    public void LeaveRightAfterJoin()
+    {
+        var oldHosts = Members();
+        var newHost = AddHost();
+        Join(newHost);
+        if (!world.RunUntil(() => Members().Contains(newHost), JoinLimit, TimeSpan.FromMilliseconds(1)))
+        {
+            throw new Violation("Settles", $"{newHost.Address} has not joined after {JoinLimit.TotalSeconds} s");
+        }
+
+        world.Run(_random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(_random.Chance(0.5) ? 2 : 200)));
+        var count = _random.Chance(0.5) ? oldHosts.Count : 1 + _random.Below(oldHosts.Count);
+        Leave(Neighbours(oldHosts, count), "leave right after a join");
     }
 
     /// <summary>One fault.</summary>
@@ -144,11 +168,14 @@ internal sealed class Faults(World world, ChurnProfile profile)
         }
     }
 
-    private void LeaveSome(List<Host> hosts, int count, string kind)
+    private void LeaveSome(List<Host> hosts, int count, string kind) =>
+        Leave(Neighbours(hosts, Math.Min(count, hosts.Count - 1)), kind);
+
+    private void Leave(List<Host> hosts, string kind)
     {
         // A crash meanwhile would be one more that is gone at the same time.
         NeedsRest = true;
-        foreach (var host in Neighbours(hosts, Math.Min(count, hosts.Count - 1)))
+        foreach (var host in hosts)
         {
             Count(kind);
             foreach (var node in host.Nodes)
@@ -160,7 +187,7 @@ internal sealed class Faults(World world, ChurnProfile profile)
         }
     }
 
-    /// <summary>A process that has left its ring ends.</summary>
+    /// <summary>Ends a process once it has left. Another host always stays, so every handover must succeed.</summary>
     private void WatchGoing(Host host, int life) => world.Events.After(Gone, () =>
         {
             if (!host.IsRunning || host.Life != life)
@@ -174,6 +201,11 @@ internal sealed class Faults(World world, ChurnProfile profile)
                 {
                     WatchGoing(host, life);
                     return;
+                }
+
+                if (node.Machine.LeaveProblem is { } problem)
+                {
+                    throw new Violation("HandoverSucceeds", $"{node.Self} could not hand over its keys: {problem}");
                 }
             }
 
@@ -296,7 +328,7 @@ internal sealed class Faults(World world, ChurnProfile profile)
         return host!;
     }
 
-    private Ordo.Chord.Machine.RingId FreePlace(string address, int number)
+    private RingId FreePlace(string address, int number)
     {
         var taken = world.Nodes().ConvertAll(node => node.Self.Id);
         while (true)
@@ -321,7 +353,7 @@ internal sealed class Faults(World world, ChurnProfile profile)
         {
             foreach (var node in host.Nodes)
             {
-                if (node.Exists && node.Machine.Standing == Ordo.Chord.Machine.Maintenance.Standing.Joining)
+                if (node.Exists && node.Machine.Standing == Standing.Joining)
                 {
                     Join(host);
                     break;
@@ -330,9 +362,10 @@ internal sealed class Faults(World world, ChurnProfile profile)
         }
     }
 
-    private void Join(Host host)
+    private void Join(Host host) => Join(host, Members());
+
+    private void Join(Host host, List<Host> through)
     {
-        var through = Members();
         through.Remove(host);
         if (!host.IsRunning || through.Count == 0)
         {
@@ -341,13 +374,9 @@ internal sealed class Faults(World world, ChurnProfile profile)
 
         foreach (var node in host.Nodes)
         {
-            if (
-                node.Machine.Standing
-                is Ordo.Chord.Machine.Maintenance.Standing.Outside
-                    or Ordo.Chord.Machine.Maintenance.Standing.Joining
-            )
+            if (node.Machine.Standing is Standing.Outside or Standing.Joining)
             {
-                node.Join(Ordo.Chord.Machine.NodeRef.At(through[_random.Below(through.Count)].Address));
+                node.Join(NodeRef.At(through[_random.Below(through.Count)].Address));
             }
         }
     }

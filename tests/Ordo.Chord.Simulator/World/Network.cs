@@ -9,9 +9,12 @@ namespace Ordo.Chord.Simulator;
 /// </summary>
 internal sealed class Network(World world, NetworkProfile profile, SeededRandom random)
 {
+    /// <summary>More than any world has hosts, so that each pair of hosts has its own link number.</summary>
+    private const long LinksPerHost = 1_000_003;
+
     private static readonly TimeSpan WithinHost = TimeSpan.FromMicroseconds(20);
 
-    private readonly Dictionary<(int From, int To), long> _lastArrivals = [];
+    private readonly Dictionary<long, long> _lastArrivals = [];
     private readonly Stack<Delivery> _spare = new();
 
     /// <summary>How messages travel; it may change while the world runs.</summary>
@@ -85,7 +88,7 @@ internal sealed class Network(World world, NetworkProfile profile, SeededRandom 
         {
             ref var last = ref System.Runtime.InteropServices.CollectionsMarshal.GetValueRefOrAddDefault(
                 _lastArrivals,
-                (from.Number, to.Number),
+                (from.Number * LinksPerHost) + to.Number,
                 out _
             );
             at = new Instant(last = Math.Max(last, at.Microseconds));

@@ -113,6 +113,25 @@ public sealed class CheckerTests
         Assert.Null(NothingReturns.Problem([put, Done(OperationKind.Remove, null, 120, 130)], split, "1"));
     }
 
+    [Fact]
+    public void A_handover_that_fails_is_a_violation()
+    {
+        var ring = new SmallWorld();
+        ring.Save(ring.Grow(1)[0], 10);
+        new Faults(
+            ring.World,
+            ChurnProfile.Draw(1) with
+            {
+                Options = ring.World.Options,
+                VirtualNodes = 1,
+            }
+        ).LeaveRightAfterJoin();
+        ring.World.Network.Profile = new NetworkProfile { Loss = 1 };
+
+        var violation = Assert.Throws<Violation>(() => ring.World.Run(TimeSpan.FromSeconds(15)));
+        Assert.Contains("could not hand over its keys", violation.Message, StringComparison.Ordinal);
+    }
+
     private static KeyOperation Done(OperationKind kind, string? text, long begin, long end)
     {
         var operation = new KeyOperation(kind, text, new Instant(begin));

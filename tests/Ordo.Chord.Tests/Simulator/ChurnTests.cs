@@ -18,7 +18,7 @@ public sealed class ChurnTests
     [InlineData(726511465, "Unsteady")]
     [InlineData(726511524, "Unsteady")]
     [InlineData(726511764, "Unsteady")]
-    public void Seeds_that_found_something_once_keep_every_promise(int seed, string? mode)
+    public void Seeds_that_once_failed_violate_no_invariant(int seed, string? mode)
     {
         var run = ChurnRun.Run((ulong)seed, mode is null ? null : Enum.Parse<ChurnMode>(mode));
         Assert.True(run.Violation is null, run.Violation is null ? "" : run.Failure);
@@ -26,14 +26,33 @@ public sealed class ChurnTests
     }
 
     /// <summary>
-    /// Only the calm mode runs here. With lost messages or partitions, about one seed in 200 hits a known defect
-    /// (docs/PROGRESS.md).
+    /// These seeds lost keys when nodes left or crashed right after a join. Those with virtual nodes did so in a ring
+    /// that started with one host.
     /// </summary>
-    [Fact]
-    public void A_calm_ring_violates_no_invariant()
+    [Theory]
+    [InlineData(1861955412, "Unsteady", false)]
+    [InlineData(764446698, "Split", true)]
+    [InlineData(764446612, "Split", true)]
+    [InlineData(99640849, null, true)]
+    [InlineData(99640936, null, true)]
+    public void Seeds_that_once_lost_keys_violate_no_invariant(int seed, string? mode, bool startsWithOneHost)
     {
-        var run = ChurnRun.Run((ulong)TestSeed.Get(), ChurnMode.Calm);
+        var profile = ChurnProfile.Draw((ulong)seed, mode is null ? null : Enum.Parse<ChurnMode>(mode));
+        var run = ChurnRun.Run((ulong)seed, profile with { StartsWithOneHost = startsWithOneHost });
         Assert.True(run.Violation is null, run.Violation is null ? "" : run.Failure);
+    }
+
+    [Theory]
+    [InlineData("Calm")]
+    [InlineData("Unsteady")]
+    [InlineData("Split")]
+    public void Random_churn_violates_no_invariant(string mode)
+    {
+        foreach (var seed in TestSeed.Range(TestRun.Rounds(defaultTier: 1, higherTiers: 4)))
+        {
+            var run = ChurnRun.Run(seed, Enum.Parse<ChurnMode>(mode));
+            Assert.True(run.Violation is null, run.Violation is null ? "" : run.Failure);
+        }
     }
 
     [Fact]
