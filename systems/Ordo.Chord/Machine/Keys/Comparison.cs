@@ -35,7 +35,7 @@ internal sealed class Comparison(
     Action<ComparisonResult> then
 )
 {
-    /// <summary>How many entries with their texts go into one message. Their bytes have a limit of their own.</summary>
+    /// <summary>How many entries go into one message.</summary>
     public const int MaxEntriesPerMessage = 512;
 
     /// <summary>How many bytes of entries go into one message, unless a single one is larger.</summary>

@@ -29,12 +29,12 @@ internal sealed class Replication(
     private const int MaxSummaries = 256;
 
     /// <summary>
-    /// The keys of one part in a message; all sixteen parts together stay below what a message takes.
+    /// The total length of the keys summarized for one part. All sixteen parts together must fit into one message.
     /// </summary>
     private const int MaxSummaryChars = 64 * 1024;
 
     /// <summary>
-    /// How many entries are given to a classic node at a time: that many calls end within the time of one question.
+    /// How many entries are sent to a classic node at a time. Each needs a call, and all must end within one timeout.
     /// </summary>
     private const int MaxToClassic = 16;
 
@@ -61,23 +61,23 @@ internal sealed class Replication(
     private (int Range, int Successors, int Arrivals) State => (range.Changes, membership.Changes, _arrivals);
 
     /// <summary>
-    /// The nodes that hold a copy of each key of this one, in order: the next ones, one for each host.
+    /// The nodes that replicate this node's range. They are its first successors on distinct other hosts.
     /// </summary>
     public List<NodeRef> Holders() => Behind(node.Options.Replicas - 1);
 
     /// <summary>
-    /// The nodes that may know more of the keys here: the holders, or without copies the successor, which owned them.
+    /// The nodes that may have newer entries in this node's range. They are the holders and the former owners.
     /// </summary>
     public List<NodeRef> Others()
     {
         var others = Behind(Math.Max(1, node.Options.Replicas - 1));
         AddOwner(others, range.Former);
-        AddOwner(others, table.Successor); // Who left may have given it what is this node's.
+        AddOwner(others, table.Successor); // A leaving node may have handed this node's keys to it.
         return others;
     }
 
     /// <summary>
-    /// Adds a node that may have owned keys of this one; one of the same host, too, which holds no copies.
+    /// Adds a possible former owner. Unlike a holder, it may run on the same host as this node.
     /// </summary>
     private void AddOwner(List<NodeRef> others, NodeRef? owner)
     {
@@ -94,7 +94,8 @@ internal sealed class Replication(
     }
 
     /// <summary>
-    /// Compares the whole range with <see cref="Others"/> and settles it when all are heard; only holders get entries.
+    /// Compares the whole range with <see cref="Others"/>. Once all have responded, the range is settled, which means
+    /// that this node has the newest version of every key in it.
     /// </summary>
     public void Compare()
     {
@@ -114,7 +115,7 @@ internal sealed class Replication(
         {
             if (table.Successors.Count > 0)
             {
-                range.Settle(from); // All others are classic nodes, which hold no copies.
+                range.Settle(from); // The other nodes are classic nodes, which keep no replicas.
             }
 
             return;
@@ -207,7 +208,7 @@ internal sealed class Replication(
         membership.Standing == Standing.Member && (_replicatedState == State || Holders().Count == 0);
 
     /// <summary>
-    /// What makes the store no larger is always taken: removals above all, since they are what makes room.
+    /// Whether an entry fits. Removals always do, because a full store could otherwise never shrink.
     /// </summary>
     private bool HasRoomFor(Entry entry)
     {
@@ -215,7 +216,7 @@ internal sealed class Replication(
         return growth <= 0 || store.Bytes + growth <= node.Options.MaxStoreBytes;
     }
 
-    /// <summary>Another node wants entries by their names.</summary>
+    /// <summary>Returns the requested entries, up to the size limit of a message.</summary>
     public void Give(NodeRef to, Fetch fetch)
     {
         var found = new List<Entry>();
@@ -239,7 +240,7 @@ internal sealed class Replication(
         node.Send(to, new Fetched(fetch.Number, found, HasMore: asked < fetch.Names.Count));
     }
 
-    /// <summary>Another node wants what lies on a way round the ring.</summary>
+    /// <summary>Returns the next page of a range to a joining node.</summary>
     public void Give(NodeRef to, FetchRange fetch)
     {
         var entries = fetch.After is { } after ? store.After(after, fetch.To) : store.In(fetch.From, fetch.To);
@@ -247,7 +248,7 @@ internal sealed class Replication(
         node.Send(to, new Fetched(fetch.Number, store.ToSend(first, node.Now), hasMore));
     }
 
-    /// <summary>Another node compares its entries with those here.</summary>
+    /// <summary>Reports the parts of a range in which the sender's digests differ from the local ones.</summary>
     public void Answer(NodeRef from, Compare compare)
     {
         Charge(from, compare.IsCharge ? compare.From : null);
@@ -269,7 +270,7 @@ internal sealed class Replication(
         node.Send(from, new Compared(compare.Number, differences));
     }
 
-    /// <summary>Gives the entries that nobody asked this node to hold to their owners, a message at a time.</summary>
+    /// <summary>Offers strays to their owners, one message at a time.</summary>
     public void MoveStrays()
     {
         _coverage.Expire();
@@ -281,7 +282,7 @@ internal sealed class Replication(
 
         if (!membership.IsOnRing || table.Successors.Count == 0 || _straysFrom == Instant.Forever)
         {
-            // Those who want copies held here have not all said so yet.
+            // The owners have not yet had time to tell this node which ranges it holds.
             (_noStrays, _straysFrom) = (node.Now, node.Now + _coverage.Term);
             return;
         }
@@ -319,7 +320,7 @@ internal sealed class Replication(
             }
         }
 
-        // A classic node takes one entry with each call.
+        // A classic node accepts only one entry per call.
         var most = membership.Classic.Contains(owner.Address) ? MaxToClassic : strays.Count;
         var batch = store.ToSend(Batches.First(strays.GetRange(0, Math.Min(most, strays.Count)), out _), node.Now);
         _movesStrays = true;
@@ -361,7 +362,7 @@ internal sealed class Replication(
     }
 
     /// <summary>
-    /// Drops what nobody took for so long that it may have been removed elsewhere, and that forgotten.
+    /// Deletes strays that are so old that their keys may have been removed and the tombstones discarded.
     /// </summary>
     private void DropStrays()
     {
@@ -413,7 +414,7 @@ internal sealed class Replication(
         }
     }
 
-    /// <summary>Whether a part is too much to tell in one message: too many entries, or too long keys.</summary>
+    /// <summary>Whether a part has too many entries, or too long keys, to summarize in one message.</summary>
     private bool IsMuch(Digest digest, RingId from, RingId to)
     {
         var bytes = 0L;

@@ -67,7 +67,19 @@ internal sealed class Departure(
     /// <summary>When <see cref="Continue"/> must be called next.</summary>
     public Instant NextDue => _retryAt > node.Now ? Instant.Min(_retryAt, _deadline) : _deadline;
 
-    private bool IsJoinInProgress => node.Now < _joinDeadline && table.Predecessor != _joiner;
+    /// <summary>
+    /// Whether a join into this node's range has yet to finish. A node that has a successor waits for at most half of
+    /// its timeout, so that joins that keep failing cannot prevent the handover.
+    /// </summary>
+    private bool MustWaitForJoin
+    {
+        get
+        {
+            var isJoinInProgress = node.Now < _joinDeadline && table.Predecessor != _joiner;
+            var hasTime = node.Now + (_timeout / 2) < _deadline;
+            return isJoinInProgress && (hasTime || table.Successors.Count == 0);
+        }
+    }
 
     private bool IsLastNode => range.IsWholeRing && node.Now > membership.IsolatedAt + IsolationPeriod;
 
@@ -103,7 +115,7 @@ internal sealed class Departure(
             Problem = store.Texts > 0 ? $"{_obstacle} after {_timeout.TotalSeconds} s" : null;
             Finish(heir: null);
         }
-        else if (_phase == Phase.Waiting && node.Now >= _retryAt && !isWriting && !IsJoinInProgress)
+        else if (_phase == Phase.Waiting && node.Now >= _retryAt && !isWriting && !MustWaitForJoin)
         {
             _phase = Phase.HandingOver;
             ChooseSuccessor();
@@ -149,7 +161,7 @@ internal sealed class Departure(
             {
                 RetryLater($"{successor.Address} had no free space");
             }
-            else if (!result.IsComplete || isOutdated || IsJoinInProgress)
+            else if (!result.IsComplete || isOutdated || MustWaitForJoin)
             {
                 RetryLater(_obstacle);
             }

@@ -3,33 +3,31 @@ using Ordo.Machine;
 
 namespace Ordo.Chord.Machine.Messages;
 
-/// <summary>What one node says to another. Every one is sent by a node to a node; the envelope says who.</summary>
+/// <summary>A message between two nodes. Its <see cref="Envelope"/> names the sender and the receiver.</summary>
 internal abstract record RingMessage : PeerMessage;
 
-/// <summary>A message that gets one <see cref="Reply"/>.</summary>
+/// <summary>A request. It gets one <see cref="Reply"/> with the same number.</summary>
 internal abstract record Question(ulong Number) : RingMessage;
 
-/// <summary>The answer to a <see cref="Question"/>.</summary>
+/// <summary>The response to a <see cref="Question"/>.</summary>
 internal abstract record Reply(ulong Number) : RingMessage;
 
-/// <summary>A node that is no part of the ring (yet, or no more) answers nothing else.</summary>
+/// <summary>The response of a node that has not joined the ring or has left it.</summary>
 internal sealed record NotOnRing(ulong Number) : Reply(Number);
 
-/// <summary>Are you there?</summary>
+/// <summary>Checks whether a node is alive.</summary>
 internal sealed record Ping(ulong Number) : Question(Number);
 
-/// <summary>Yes.</summary>
+/// <summary>The response to <see cref="Ping"/>.</summary>
 internal sealed record Pong(ulong Number) : Reply(Number);
 
-/// <summary>Who is nearer to a place? One step of a lookup.</summary>
+/// <summary>Requests one step of an iterative lookup.</summary>
 internal sealed record AskStep(ulong Number, RingId Target) : Question(Number);
 
-/// <summary>What a node knows of the way to a place.</summary>
-/// <param name="Owns">Whether it owns the place itself.</param>
-/// <param name="Owners">
-/// Those behind the place when the node lies just before it, the first living one the owner; else empty.
-/// </param>
-/// <param name="Closer">Nodes between it and the place, the nearest to the place first.</param>
+/// <summary>What a node knows about the target of a lookup.</summary>
+/// <param name="Owns">Whether the node owns the target.</param>
+/// <param name="Owners">Its successors at or after the target. The first one that is alive is the owner.</param>
+/// <param name="Closer">Its closest preceding fingers, best first.</param>
 internal sealed record Step(
     ulong Number,
     bool Owns,
@@ -38,13 +36,12 @@ internal sealed record Step(
     IReadOnlyList<NodeRef> Closer
 ) : Reply(Number);
 
-/// <summary>Who stands around you?</summary>
+/// <summary>Requests a node's predecessor and successor list.</summary>
 internal sealed record AskNeighbours(ulong Number) : Question(Number);
 
-/// <summary>Who stands around a node.</summary>
-/// <param name="Predecessor">The node before it; null while it knows none.</param>
-/// <param name="RangeStart">Where its range begins, excluded.</param>
-/// <param name="Successors">The nodes behind it, in order.</param>
+/// <summary>The response to <see cref="AskNeighbours"/>.</summary>
+/// <param name="Predecessor">The predecessor, or null if it is unknown.</param>
+/// <param name="RangeStart">The exclusive start of the node's range.</param>
 internal sealed record Neighbours(
     ulong Number,
     NodeRef? Predecessor,
@@ -52,17 +49,15 @@ internal sealed record Neighbours(
     IReadOnlyList<NodeRef> Successors
 ) : Reply(Number);
 
-/// <summary>I think that I stand just before you (Zave's rectify).</summary>
-/// <param name="RangeStart">
-/// Where the asker's range begins, excluded; the other one cedes only what it owns itself.
-/// </param>
+/// <summary>Proposes the sender as the receiver's predecessor, and requests a lease.</summary>
+/// <param name="RangeStart">The exclusive start of the range that the sender claims.</param>
 internal sealed record Notify(ulong Number, RingId RangeStart) : Question(Number);
 
-/// <summary>Who stands there indeed.</summary>
-/// <param name="Predecessor">The node that the answering one takes for its predecessor now.</param>
+/// <summary>The response to <see cref="Notify"/>. It grants a lease if it names the node that asked.</summary>
+/// <param name="Predecessor">The responder's predecessor, or null if the request should be repeated later.</param>
 internal sealed record Notified(ulong Number, NodeRef? Predecessor) : Reply(Number);
 
-/// <summary>There is somebody new behind you: look at once.</summary>
+/// <summary>Tells a node that its successor has changed, so that it stabilizes at once.</summary>
 internal sealed record LookBehind : RingMessage;
 
 /// <summary>
@@ -76,21 +71,19 @@ internal sealed record LookBehind : RingMessage;
 internal sealed record Leaving(ulong Number, NodeRef? Predecessor, RingId RangeStart, IReadOnlyList<NodeRef> Successors)
     : Question(Number);
 
-/// <summary>The neighbour has closed the gap.</summary>
+/// <summary>Accepts a <see cref="Leaving"/> message.</summary>
 internal sealed record Farewell(ulong Number) : Reply(Number);
 
-/// <summary>Hold these entries, if you have no newer ones.</summary>
-/// <param name="ChargeFrom">
-/// Where the range of the asker begins, if the other one is to hold a copy of it from now on.
-/// </param>
+/// <summary>Asks the receiver to store entries, unless it has newer versions.</summary>
+/// <param name="ChargeFrom">The start of the sender's range, if the receiver is a replica of that range.</param>
 /// <param name="IsHandover">Whether the sender is leaving. The receiver then stores entries of any range.</param>
 internal sealed record Hold(ulong Number, IReadOnlyList<Entry> Entries, RingId? ChargeFrom, bool IsHandover = false)
     : Question(Number);
 
-/// <summary>They are held.</summary>
-/// <param name="Newer">What the answering node has instead of some of them.</param>
-/// <param name="RangeStart">Where the range begins that it owns, excluded; it ends with the node itself.</param>
-/// <param name="IsFull">It has no room; what would make its store larger was not taken.</param>
+/// <summary>The response to <see cref="Hold"/>.</summary>
+/// <param name="Newer">The responder's newer versions of some of the entries.</param>
+/// <param name="RangeStart">The exclusive start of the responder's range.</param>
+/// <param name="IsFull">Whether some entries were rejected for lack of space.</param>
 /// <param name="MustKeep">Whether the sender must keep its strays, because they are not safely replicated yet.</param>
 internal sealed record Held(
     ulong Number,
@@ -100,33 +93,31 @@ internal sealed record Held(
     bool MustKeep = false
 ) : Reply(Number);
 
-/// <summary>Give me these entries.</summary>
+/// <summary>Requests entries by name.</summary>
 internal sealed record Fetch(ulong Number, IReadOnlyList<EntryName> Names) : Question(Number);
 
-/// <summary>Give me what lies on a way round the ring, from its beginning or after an entry of it.</summary>
+/// <summary>Requests a page of a range. A joining node uses this to copy its future keys.</summary>
+/// <param name="After">The last entry of the previous page, or null for the first page.</param>
 internal sealed record FetchRange(ulong Number, RingId From, RingId To, EntryName? After) : Question(Number);
 
-/// <summary>The entries that the answering node has, as many as a message takes.</summary>
-/// <param name="Entries">In the order of the ring.</param>
-/// <param name="HasMore">Whether the message ends before the way does.</param>
+/// <summary>The requested entries, up to the size limit of a message.</summary>
+/// <param name="HasMore">Whether further entries did not fit.</param>
 internal sealed record Fetched(ulong Number, IReadOnlyList<Entry> Entries, bool HasMore) : Reply(Number);
 
-/// <summary>Do you hold what I hold? The way is cut into parts of equal length.</summary>
-/// <param name="From">Where the way begins, excluded.</param>
-/// <param name="To">Where it ends, included.</param>
-/// <param name="Parts">What the asker has in each part.</param>
-/// <param name="IsCharge">Whether the asker owns the whole way and the other one is to hold a copy of it.</param>
+/// <summary>Asks the receiver to compare digests of a range, which is divided into equal parts.</summary>
+/// <param name="From">The exclusive start of the range.</param>
+/// <param name="To">The inclusive end of the range.</param>
+/// <param name="Parts">The sender's digest of each part.</param>
+/// <param name="IsCharge">Whether the sender owns the range and the receiver is a replica of it.</param>
 internal sealed record Compare(ulong Number, RingId From, RingId To, IReadOnlyList<Digest> Parts, bool IsCharge)
     : Question(Number);
 
-/// <summary>The parts that differ.</summary>
+/// <summary>The response to <see cref="Compare"/>.</summary>
 internal sealed record Compared(ulong Number, IReadOnlyList<Difference> Differences) : Reply(Number);
 
-/// <summary>A part that differs.</summary>
-/// <param name="Holds">
-/// What the answering node has in it; null when that is too much to tell, and smaller parts are to be compared.
-/// </param>
+/// <summary>A part whose digests differ.</summary>
+/// <param name="Holds">The responder's entries in it, or null if the part is too large and must be subdivided.</param>
 internal sealed record Difference(int Part, IReadOnlyList<Summary>? Holds);
 
-/// <summary>An entry without its text.</summary>
+/// <summary>An entry without its value.</summary>
 internal readonly record struct Summary(EntryName Name, EntryVersion Version);

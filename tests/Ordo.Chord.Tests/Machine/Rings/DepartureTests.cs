@@ -140,25 +140,26 @@ public sealed class DepartureTests
         Assert.Contains(nodes[1].Self.Address, nodes[0].Machine.LeaveProblem, StringComparison.Ordinal);
     }
 
-    /// <summary>The former owner must keep its copy until the new owner has replicated the key.</summary>
     [Fact]
-    public void No_key_is_lost_when_a_node_crashes_right_after_joining()
+    public void Joins_that_never_finish_do_not_prevent_the_handover()
     {
-        for (var delayMs = 0; delayMs < 40; delayMs++)
+        var ring = new SmallWorld(new ChordOptions(RingSpace.Sha1) { Replicas = 1 });
+        var nodes = ring.Grow(3);
+        var keys = ring.Save(nodes[0], 50);
+        var leaver = nodes[0];
+        var request = new FetchRange(1, leaver.Machine.Range.Start, leaver.Self.Id, null);
+        var envelope = new Envelope(NodeRef.At("10.9.9.9:1"), leaver.Self, request);
+        leaver.Receive(envelope);
+        for (var second = 1; second < 15; second++)
         {
-            var ring = new SmallWorld(new ChordOptions(RingSpace.Sha1) { Replicas = 2 });
-            var old = PerfectRing.Build(ring.World, hosts: 1, virtualNodes: 4);
-            var keys = ring.Save(old[0], 40);
-            ring.World.Run(TimeSpan.FromSeconds(10));
-            var joiner = ring.Join(old[0], RingSpace.Sha1.PlaceOf(keys[0]));
-            Assert.True(ring.World.RunUntil(() => joiner.IsOnRing, Limit, Step));
-            ring.World.Run(TimeSpan.FromMilliseconds(delayMs));
-
-            ring.World.Kill(joiner.Host, refuses: true);
-
-            ring.Settle();
-            ring.AssertAllThere(old[0], keys);
+            ring.World.Events.After(TimeSpan.FromSeconds(second), () => leaver.Host.Receive(envelope));
         }
+
+        LeaveTogether(ring, [leaver]);
+
+        Assert.Null(leaver.Machine.LeaveProblem);
+        ring.Settle();
+        ring.AssertAllThere(nodes[1], keys);
     }
 
     /// <summary>Tells nodes to leave at the same instant, and ends each process shortly after its node has left.</summary>

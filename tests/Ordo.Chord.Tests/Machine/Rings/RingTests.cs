@@ -1,4 +1,5 @@
 using Ordo.Chord.Machine;
+using Ordo.Chord.Machine.Keys;
 using Ordo.Chord.Machine.Maintenance;
 using Ordo.Chord.Machine.Messages;
 using Ordo.Chord.Simulator;
@@ -223,6 +224,28 @@ public sealed class RingTests
         ring.World.Run(TimeSpan.FromSeconds(30));
         ring.Settle();
         Assert.All(nodes, node => Assert.Equal(0, node.Machine.Store.Texts));
+    }
+
+    /// <summary>If the copy were deleted earlier, a crash of the owner would lose the key.</summary>
+    [Fact]
+    public void A_stray_copy_is_deleted_only_after_its_owner_has_replicated_it()
+    {
+        var ring = new SmallWorld(new ChordOptions(RingSpace.Sha1) { Replicas = 2 });
+        var nodes = ring.Grow(4);
+        var view = new RingView(ring.World);
+        var name = new EntryName(view.At(0).Self.Id, "key");
+        var formerOwner = view.At(2).Machine.Store;
+        formerOwner.Merge(Entry.After(null, name, "text", stamp: 1, forgotten: 0), ring.World.Now);
+
+        Assert.True(
+            ring.World.RunUntil(
+                () => formerOwner.Find(name) is null,
+                TimeSpan.FromSeconds(30),
+                TimeSpan.FromMicroseconds(500)
+            )
+        );
+
+        Assert.Equal(2, nodes.Count(node => node.Machine.Store.Find(name) is not null));
     }
 
     [Fact]
