@@ -120,7 +120,7 @@ internal static class RingCodec
                 wire.AskNeighbours = Nothing;
                 break;
             case Notify notify:
-                wire.Notify = new Wire.Notify { RangeStart = ToWire(notify.RangeStart) };
+                wire.Notify = new Wire.Notify { RangeStart = ToWire(notify.RangeStart), IsJoining = notify.IsJoining };
                 break;
             case Leaving leaving:
                 wire.Leaving = new Wire.Leaving
@@ -336,7 +336,11 @@ internal static class RingCodec
                     Id(wire.Neighbours.RangeStart),
                     Nodes(wire.Neighbours.Successors)
                 ),
-                Wire.Envelope.MessageOneofCase.Notify => new Notify(wire.Number, Id(wire.Notify.RangeStart)),
+                Wire.Envelope.MessageOneofCase.Notify => new Notify(
+                    wire.Number,
+                    Id(wire.Notify.RangeStart),
+                    wire.Notify.IsJoining
+                ),
                 Wire.Envelope.MessageOneofCase.Notified => new Notified(wire.Number, Maybe(wire.Notified.Predecessor)),
                 Wire.Envelope.MessageOneofCase.LookBehind => new LookBehind(),
                 Wire.Envelope.MessageOneofCase.Leaving => new Leaving(

@@ -324,6 +324,7 @@ internal sealed class ChordNode
                 _node.Send(from, new Neighbours(ask.Number, _table.Predecessor, _range.Start, [.. _table.Successors]));
                 break;
             case Notify notify:
+                _departure.TrackJoin(from, notify.IsJoining);
                 _protocol.Rectify(from, notify);
                 break;
             case Leaving leaving:
@@ -340,7 +341,7 @@ internal sealed class ChordNode
                 _node.Send(from, new NotOnRing(question.Number));
                 break;
             case FetchRange fetch:
-                _departure.OnJoinStarted(from);
+                _departure.TrackJoin(from, isInProgress: true);
                 _replication.Give(from, fetch);
                 break;
             case Compare compare:
@@ -385,6 +386,7 @@ internal sealed class ChordNode
             _desk.TryParked();
         }
 
+        _protocol.FinishJoinIfSettled();
         _owned.GoOn();
         _departure.Continue(_owned.IsWriting);
     }

@@ -184,6 +184,16 @@ internal sealed class ChordProtocol(
         }
     }
 
+    /// <summary>Ends a join once the node has a lease and has fetched the writes that it missed.</summary>
+    public void FinishJoinIfSettled()
+    {
+        if (membership.IsJoining && range.HasLease && range.IsAllSettled)
+        {
+            membership.IsJoining = false;
+            Notify();
+        }
+    }
+
     /// <summary>
     /// Verifies the successor, adopts a node that has joined in between, refreshes the successor list, and then
     /// notifies the successor. Runs periodically, and at once when a neighbor is known to have changed.
@@ -296,10 +306,21 @@ internal sealed class ChordProtocol(
 
         questions.Ask(
             successor,
-            number => new Notify(number, range.Start),
+            number => new Notify(number, range.Start, membership.IsJoining),
             reply =>
             {
                 var isCurrent = successor == table.Successor && !membership.IsHandingOver;
+                if (isCurrent && reply is Neighbours neighbors && membership.IsJoining && membership.IsOnRing)
+                {
+                    // The successor's range has changed since this node copied its keys.
+                    if (neighbors.RangeStart != range.Start && Self.Id.IsIn(neighbors.RangeStart, successor.Id))
+                    {
+                        EnterRing(successor, neighbors);
+                    }
+
+                    return;
+                }
+
                 if (!isCurrent || reply is not Notified { Predecessor: { } accepted })
                 {
                     return;
@@ -347,14 +368,19 @@ internal sealed class ChordProtocol(
             return;
         }
 
-        // A predecessor with a lease inside the claimed range keeps its part. The candidate learns about it from the
-        // response and tries again with a smaller range.
+        // A joining node must claim exactly what this node gives up. With a larger claim, some keys would have two
+        // owners. With a smaller one, some would have none, and their next owner would not know that they are here.
+        if (request.IsJoining && range.Owns(candidate.Id) && request.RangeStart != range.Start)
+        {
+            node.Send(candidate, new Neighbours(request.Number, table.Predecessor, range.Start, [.. table.Successors]));
+            return;
+        }
+
+        // A predecessor inside the claimed range keeps its part. The candidate learns about it from the response and
+        // tries again with a smaller range.
         var current = table.Predecessor;
-        var claimsLeasedRange =
-            current is not null
-            && membership.MayHoldLease(current)
-            && current.Id.IsBetween(request.RangeStart, candidate.Id);
-        if (candidate != current && candidate != Self && !claimsLeasedRange)
+        var claimsTooMuch = current is not null && current.Id.IsBetween(request.RangeStart, candidate.Id);
+        if (candidate != current && candidate != Self && !claimsTooMuch)
         {
             if (current is null || candidate.Id.IsBetween(current.Id, Self.Id))
             {

@@ -122,7 +122,8 @@ internal sealed class NodeServer : IAsyncDisposable
         if (problem is not null)
         {
             throw new CommandException(
-                $"could not hand over this node's keys: {problem}. Keys without a copy on another node are lost; save them again."
+                $"could not hand over this node's keys: {problem}. "
+                    + "Keys without a copy on another node are lost; save them again."
             );
         }
     }

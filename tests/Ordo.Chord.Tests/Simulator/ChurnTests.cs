@@ -13,6 +13,8 @@ public sealed class ChurnTests
     [InlineData(141, "Unsteady")]
     [InlineData(304, "Split")]
     [InlineData(188392790, "Split")]
+    [InlineData(659, null)]
+    [InlineData(1053, null)]
     [InlineData(188392638, null)]
     [InlineData(888144965, null)]
     [InlineData(726511465, "Unsteady")]

@@ -22,7 +22,10 @@ namespace Ordo.Chord.Machine.Maintenance;
 /// Its own offer is therefore always accepted later than those it accepted, so keys cannot be handed around in a
 /// circle. A rejected node retries after a random delay, which breaks the tie when the whole ring leaves.
 /// </item>
-/// <item>A node lets a join into its range finish first. The joining node may be the only one that stays.</item>
+/// <item>
+/// A node lets a join into its range finish first. The joining node may be the only one that stays, and it must be
+/// able to fetch the writes that it missed while joining.
+/// </item>
 /// <item>
 /// A node does not conclude from timeouts that it is the last one. If no node takes its keys, the departure fails.
 /// </item>
@@ -40,8 +43,14 @@ internal sealed class Departure(
     /// <summary>The slowest expected transfer. A large store extends the timeout accordingly.</summary>
     private const long MinBytesPerSecond = 8 * 1024 * 1024;
 
+    /// <summary>How many concurrent joins are tracked. A host has at most this many virtual nodes.</summary>
+    private const int MaxJoiners = 256;
+
     /// <summary>How long a node that has lost all other nodes assumes that they may still be running.</summary>
     private static readonly TimeSpan IsolationPeriod = TimeSpan.FromMinutes(1);
+
+    /// <summary>The nodes that are joining in this node's range, and when each is assumed to have given up.</summary>
+    private readonly Dictionary<NodeRef, Instant> _joiners = [];
 
     private Phase _phase = Phase.NotStarted;
     private TimeSpan _timeout;
@@ -50,8 +59,6 @@ internal sealed class Departure(
     private string _obstacle = "writes or a join were still in progress";
     private bool _offerMayBeAccepted;
     private int _offersAccepted;
-    private NodeRef? _joiner;
-    private Instant _joinDeadline = Instant.Never;
 
     private enum Phase
     {
@@ -66,20 +73,6 @@ internal sealed class Departure(
 
     /// <summary>When <see cref="Continue"/> must be called next.</summary>
     public Instant NextDue => _retryAt > node.Now ? Instant.Min(_retryAt, _deadline) : _deadline;
-
-    /// <summary>
-    /// Whether a join into this node's range has yet to finish. A node that has a successor waits for at most half of
-    /// its timeout, so that joins that keep failing cannot prevent the handover.
-    /// </summary>
-    private bool MustWaitForJoin
-    {
-        get
-        {
-            var isJoinInProgress = node.Now < _joinDeadline && table.Predecessor != _joiner;
-            var hasTime = node.Now + (_timeout / 2) < _deadline;
-            return isJoinInProgress && (hasTime || table.Successors.Count == 0);
-        }
-    }
 
     private bool IsLastNode => range.IsWholeRing && node.Now > membership.IsolatedAt + IsolationPeriod;
 
@@ -99,11 +92,37 @@ internal sealed class Departure(
         }
     }
 
-    /// <summary>Records that a node is copying keys in order to become this node's predecessor.</summary>
-    public void OnJoinStarted(NodeRef joiner)
+    /// <summary>Records whether a node that sent a request is still joining.</summary>
+    public void TrackJoin(NodeRef sender, bool isInProgress)
     {
-        _joiner = joiner;
-        _joinDeadline = node.Now + (node.Options.Lease * 2);
+        ForgetAbandonedJoins();
+        _joiners.Remove(sender);
+        if (isInProgress && _joiners.Count < MaxJoiners)
+        {
+            _joiners.Add(sender, node.Now + node.Options.Lease);
+        }
+    }
+
+    private void ForgetAbandonedJoins()
+    {
+        foreach (var (joiner, deadline) in _joiners)
+        {
+            if (deadline <= node.Now)
+            {
+                _joiners.Remove(joiner);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Whether a join into this node's range has yet to finish. A node that has a successor waits for at most half of
+    /// its timeout, so that joins that keep failing cannot prevent the handover.
+    /// </summary>
+    private bool MustWaitForJoin()
+    {
+        ForgetAbandonedJoins();
+        var hasTime = node.Now + (_timeout / 2) < _deadline;
+        return _joiners.Count > 0 && (hasTime || table.Successors.Count == 0);
     }
 
     /// <summary>Advances the departure. Called after every input.</summary>
@@ -115,7 +134,7 @@ internal sealed class Departure(
             Problem = store.Texts > 0 ? $"{_obstacle} after {_timeout.TotalSeconds} s" : null;
             Finish(heir: null);
         }
-        else if (_phase == Phase.Waiting && node.Now >= _retryAt && !isWriting && !MustWaitForJoin)
+        else if (_phase == Phase.Waiting && node.Now >= _retryAt && !isWriting && !MustWaitForJoin())
         {
             _phase = Phase.HandingOver;
             ChooseSuccessor();
@@ -161,7 +180,7 @@ internal sealed class Departure(
             {
                 RetryLater($"{successor.Address} had no free space");
             }
-            else if (!result.IsComplete || isOutdated || MustWaitForJoin)
+            else if (!result.IsComplete || isOutdated || MustWaitForJoin())
             {
                 RetryLater(_obstacle);
             }
@@ -258,11 +277,7 @@ internal sealed class Departure(
             membership.TakeOverRange(leaver, leaving);
         }
 
-        if (leaver == _joiner)
-        {
-            _joinDeadline = Instant.Never;
-        }
-
+        _joiners.Remove(leaver);
         membership.OnLeft(leaver, leaving.Successors);
         node.Send(leaver, new Farewell(leaving.Number));
     }

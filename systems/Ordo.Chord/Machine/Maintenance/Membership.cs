@@ -55,6 +55,9 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
     /// <summary>Whether a successor or the registry has accepted this node, or it is the only node.</summary>
     public bool IsAccepted { get; set; }
 
+    /// <summary>Whether this node has entered the ring, but may still lack keys that its successor wrote.</summary>
+    public bool IsJoining { get; set; }
+
     /// <summary>Increases whenever the successor list changes.</summary>
     public int Changes { get; private set; }
 
@@ -110,8 +113,9 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
     /// <summary>Takes the position that a join has found. The successor has yet to accept it.</summary>
     public void Enter(NodeRef? predecessor, RingId rangeStart, NodeRef successor, IReadOnlyList<NodeRef> following)
     {
-        Standing = Standing.Member;
+        Standing = IsOnRing ? Standing : Standing.Member;
         IsAccepted = false;
+        IsJoining = true;
         table.Predecessor = predecessor;
         RenewPredecessorLease();
         SetSuccessors(successor, following);

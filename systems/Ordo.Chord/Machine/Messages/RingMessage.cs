@@ -51,7 +51,11 @@ internal sealed record Neighbours(
 
 /// <summary>Proposes the sender as the receiver's predecessor, and requests a lease.</summary>
 /// <param name="RangeStart">The exclusive start of the range that the sender claims.</param>
-internal sealed record Notify(ulong Number, RingId RangeStart) : Question(Number);
+/// <param name="IsJoining">
+/// Whether the sender may still lack keys of its range. If its claim differs from what the receiver would give up, the
+/// response is <see cref="Neighbours"/>, and the sender tries again with the range reported there.
+/// </param>
+internal sealed record Notify(ulong Number, RingId RangeStart, bool IsJoining) : Question(Number);
 
 /// <summary>The response to <see cref="Notify"/>. It grants a lease if it names the node that asked.</summary>
 /// <param name="Predecessor">The responder's predecessor, or null if the request should be repeated later.</param>

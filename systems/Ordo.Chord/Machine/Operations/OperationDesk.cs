@@ -179,7 +179,7 @@ internal sealed class OperationDesk(
     }
 
     /// <summary>
-    /// The next node on the way, and whether it owns the place, as the list of successors tells.
+    /// Returns the next hop, and whether the successor list shows that it owns the key.
     /// </summary>
     private NodeRef? NextNode(Operation operation, out bool isOwner)
     {

@@ -162,7 +162,7 @@ public sealed class DepartureTests
         ring.AssertAllThere(nodes[1], keys);
     }
 
-    /// <summary>Tells nodes to leave at the same instant, and ends each process shortly after its node has left.</summary>
+    /// <summary>Lets nodes leave at the same instant, and ends each process shortly after it has left.</summary>
     private static void LeaveTogether(SmallWorld ring, List<SimNode> nodes)
     {
         nodes.ForEach(node => node.Leave());
