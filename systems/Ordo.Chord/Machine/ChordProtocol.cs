@@ -37,11 +37,13 @@ internal sealed class ChordProtocol(
     /// <summary>How many next hops a lookup step returns. The alternatives bypass failed nodes.</summary>
     private const int MaxNextHops = 4;
 
+    /// <summary>How many lost addresses one call of <see cref="MergeRings"/> tries. Many of them are dead.</summary>
+    private const int AddressesPerMerge = 4;
+
     private int _nextFinger;
     private bool _isStabilizing;
     private bool _mustStabilizeAgain;
     private NodeRef? _recheckedSuccessor;
-    private bool _searchesOwnHost;
 
     /// <summary>Called with the reason when an attempt to <see cref="Join"/> fails.</summary>
     public Action<string> OnJoinFailed { get; set; } = _ => { };
@@ -479,10 +481,10 @@ internal sealed class ChordProtocol(
         }
     }
 
-    /// <summary>Looks for a closer successor through a node that was lost earlier. Runs periodically.</summary>
+    /// <summary>Looks for a closer successor through nodes that were lost earlier. Runs periodically.</summary>
     /// <remarks>
-    /// This is not part of either paper. It merges the separate rings that a network partition leaves behind. Every
-    /// other call starts at this node's own host, which reconnects virtual nodes whose neighbors have all failed.
+    /// This is not part of either paper. It merges the separate rings that a network partition leaves behind. It also
+    /// searches through this node's own host, which reconnects virtual nodes whose neighbors have all failed.
     /// </remarks>
     public void MergeRings()
     {
@@ -492,18 +494,24 @@ internal sealed class ChordProtocol(
             return;
         }
 
-        _searchesOwnHost = !_searchesOwnHost;
-        var address = (_searchesOwnHost ? null : membership.LostAddresses.Next()) ?? Self.Address;
-        new Lookup(node, questions, FingerStart(0), found =>
+        foreach (var address in membership.LostAddresses.Next(AddressesPerMerge))
         {
-            if (found.Path.Count > 0)
+            FindSuccessorThrough(address);
+        }
+
+        FindSuccessorThrough(Self.Address);
+    }
+
+    private void FindSuccessorThrough(string address) => new Lookup(node, questions, FingerStart(0), found =>
+        {
+            // A response alone is not enough to forget the address. It may lead to a ring that is still separate.
+            if (found.Owner == table.Successor)
             {
                 membership.LostAddresses.Remove(address);
             }
 
             AdoptSuccessorIfCloser(found.Owner);
         }).StartAt(address);
-    }
 
     /// <summary>Finds a new successor after every node of the successor list has failed.</summary>
     private void ReconnectThroughFingers()

@@ -13,6 +13,7 @@ public sealed class ChurnTests
     [InlineData(141, "Unsteady")]
     [InlineData(304, "Split")]
     [InlineData(188392790, "Split")]
+    [InlineData(314, null)]
     [InlineData(659, null)]
     [InlineData(1053, null)]
     [InlineData(188392638, null)]

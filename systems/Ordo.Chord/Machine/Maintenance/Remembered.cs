@@ -1,40 +1,37 @@
 namespace Ordo.Chord.Machine.Maintenance;
 
-/// <summary>Addresses of nodes that were known once and are asked in turn whether they are back.</summary>
+/// <summary>The addresses of nodes that became unreachable. They are tried in turn to merge separate rings.</summary>
 internal sealed class Remembered
 {
-    /// <summary>Enough to find the other half of a broken network again, few enough to be asked in turn.</summary>
-    private const int Max = 16;
+    private const int MaxAddresses = 16;
 
-    private readonly LinkedList<string> _addresses = [];
+    /// <summary>The addresses, from the oldest to the newest.</summary>
+    private readonly List<string> _addresses = [];
+    private int _next;
 
-    /// <summary>Adds an address; the oldest one goes when there are too many.</summary>
+    /// <summary>Adds an address, and discards the oldest one if there are too many.</summary>
     public void Add(string address)
     {
-        if (_addresses.Contains(address))
+        _addresses.Remove(address);
+        _addresses.Add(address);
+        if (_addresses.Count > MaxAddresses)
         {
-            return;
-        }
-
-        _addresses.AddLast(address);
-        if (_addresses.Count > Max)
-        {
-            _addresses.RemoveFirst();
+            _addresses.RemoveAt(0);
         }
     }
 
     public void Remove(string address) => _addresses.Remove(address);
 
-    /// <summary>The next one in turn; null when there is none.</summary>
-    public string? Next()
+    /// <summary>Returns the next few addresses in round-robin order.</summary>
+    public List<string> Next(int count)
     {
-        if (_addresses.First is not { } first)
+        var next = new List<string>();
+        while (next.Count < Math.Min(count, _addresses.Count))
         {
-            return null;
+            _next = (_next + 1) % _addresses.Count;
+            next.Add(_addresses[_next]);
         }
 
-        _addresses.RemoveFirst();
-        _addresses.AddLast(first);
-        return first.Value;
+        return next;
     }
 }
