@@ -364,6 +364,12 @@ internal sealed class ChordProtocol(
     /// <remarks>This is Zave's rectify. Stoica et al. call the receiving side notify as well.</remarks>
     public void Rectify(NodeRef candidate, Notify request)
     {
+        // Even a request that is rejected shows that the predecessor is alive, so it postpones a takeover.
+        if (table.Predecessor == candidate)
+        {
+            membership.RenewPredecessorLease();
+        }
+
         if (!membership.CanGrantLeaseTo(candidate))
         {
             node.Send(candidate, new Notified(request.Number, null));
@@ -392,11 +398,6 @@ internal sealed class ChordProtocol(
             {
                 ReplacePredecessorIfFailed(current, candidate);
             }
-        }
-
-        if (table.Predecessor == candidate)
-        {
-            membership.RenewPredecessorLease();
         }
 
         node.Send(candidate, new Notified(request.Number, table.Predecessor));

@@ -15,6 +15,7 @@ public sealed class ChurnTests
     [InlineData(188392790, "Split")]
     [InlineData(314, null)]
     [InlineData(659, null)]
+    [InlineData(746, null)]
     [InlineData(1053, null)]
     [InlineData(188392638, null)]
     [InlineData(888144965, null)]
