@@ -120,7 +120,7 @@ internal static class RingCodec
                 wire.AskNeighbours = Nothing;
                 break;
             case Notify notify:
-                wire.Notify = new Wire.Notify { RangeStart = ToWire(notify.RangeStart) };
+                wire.Notify = new Wire.Notify { RangeStart = ToWire(notify.RangeStart), IsJoining = notify.IsJoining };
                 break;
             case Leaving leaving:
                 wire.Leaving = new Wire.Leaving
@@ -131,7 +131,7 @@ internal static class RingCodec
                 };
                 break;
             case Hold hold:
-                wire.Hold = new Wire.Hold { Entries = { hold.Entries.Select(ToWire) } };
+                wire.Hold = new Wire.Hold { Entries = { hold.Entries.Select(ToWire) }, IsHandover = hold.IsHandover };
                 if (hold.ChargeFrom is { } from)
                 {
                     wire.Hold.ChargeFrom = ToWire(from);
@@ -202,6 +202,7 @@ internal static class RingCodec
                     Newer = { held.Newer.Select(ToWire) },
                     RangeStart = ToWire(held.RangeStart),
                     IsFull = held.IsFull,
+                    MustKeep = held.MustKeep,
                 };
                 break;
             case Fetched fetched:
@@ -335,7 +336,11 @@ internal static class RingCodec
                     Id(wire.Neighbours.RangeStart),
                     Nodes(wire.Neighbours.Successors)
                 ),
-                Wire.Envelope.MessageOneofCase.Notify => new Notify(wire.Number, Id(wire.Notify.RangeStart)),
+                Wire.Envelope.MessageOneofCase.Notify => new Notify(
+                    wire.Number,
+                    Id(wire.Notify.RangeStart),
+                    wire.Notify.IsJoining
+                ),
                 Wire.Envelope.MessageOneofCase.Notified => new Notified(wire.Number, Maybe(wire.Notified.Predecessor)),
                 Wire.Envelope.MessageOneofCase.LookBehind => new LookBehind(),
                 Wire.Envelope.MessageOneofCase.Leaving => new Leaving(
@@ -356,13 +361,15 @@ internal static class RingCodec
                 Wire.Envelope.MessageOneofCase.Hold => new Hold(
                     wire.Number,
                     Entries(wire.Hold.Entries),
-                    wire.Hold.HasChargeFrom ? Id(wire.Hold.ChargeFrom) : null
+                    wire.Hold.HasChargeFrom ? Id(wire.Hold.ChargeFrom) : null,
+                    wire.Hold.IsHandover
                 ),
                 Wire.Envelope.MessageOneofCase.Held => new Held(
                     wire.Number,
                     Entries(wire.Held.Newer),
                     Id(wire.Held.RangeStart),
-                    wire.Held.IsFull
+                    wire.Held.IsFull,
+                    wire.Held.MustKeep
                 ),
                 Wire.Envelope.MessageOneofCase.Fetch => new Fetch(wire.Number, List(wire.Fetch.Names, Name)),
                 Wire.Envelope.MessageOneofCase.FetchRange => new FetchRange(

@@ -5,19 +5,23 @@ using Ordo.Machine;
 
 namespace Ordo.Chord.Machine.Keys;
 
-/// <summary>Keeps each key on as many nodes as it should be on.</summary>
+/// <summary>Keeps each key on its owner and on the owner's replicas, which are called holders here.</summary>
 /// <remarks>
-/// An owner compares its range with the nodes behind it, again and again, and at once when one of them is new. Strays,
-/// which nobody asked this node to hold, go to their owner and are dropped here; only an owner takes them, so that no
-/// stray becomes two. An owner takes no writes from others that think they own the key: one that was long on its way
-/// could undo what was acknowledged since. Each entry says how new it is, so that a node that comes back brings nothing
-/// back.
+/// <para>
+/// An owner compares its range with its holders periodically, and at once when the ring changes. Every entry has a
+/// version, so a node that returns with old entries cannot undo newer writes.
+/// </para>
+/// <para>
+/// A stray is an entry that a node neither owns nor was asked to hold. The node offers it to the owner, and deletes it
+/// only after the owner has confirmed that all holders have it. Deleting it earlier would reduce the number of copies.
+/// </para>
 /// </remarks>
 internal sealed class Replication(
     NodeContext node,
     Questions questions,
     RoutingTable table,
     Membership membership,
+    ChordProtocol protocol,
     KeyRange range,
     KeyStore store
 )
@@ -25,16 +29,23 @@ internal sealed class Replication(
     private const int MaxSummaries = 256;
 
     /// <summary>
-    /// The keys of one part in a message; all sixteen parts together stay below what a message takes.
+    /// The total length of the keys summarized for one part. All sixteen parts together must fit into one message.
     /// </summary>
     private const int MaxSummaryChars = 64 * 1024;
 
     /// <summary>
-    /// How many entries are given to a classic node at a time: that many calls end within the time of one question.
+    /// How many entries are sent to a classic node at a time. Each needs a call, and all must end within one timeout.
     /// </summary>
     private const int MaxToClassic = 16;
 
     private readonly Coverage _coverage = new(node);
+
+    /// <summary>Counts the times that entries in this node's range arrived from other nodes.</summary>
+    private int _arrivals;
+
+    /// <summary>The last <see cref="State"/> in which all holders were known to have the whole range.</summary>
+    private (int Range, int Successors, int Arrivals)? _replicatedState;
+
     private bool _isComparing;
     private bool _comparesAgain;
     private bool _movesStrays;
@@ -42,31 +53,31 @@ internal sealed class Replication(
     private Instant _noStrays;
 
     /// <summary>
-    /// Whether strays came that perhaps only this node, their owner, holds; reset by whoever has it compare.
+    /// Whether entries have arrived that the holders may lack. The caller resets it and schedules a comparison.
     /// </summary>
     public bool HasTakenStrays { get; set; }
 
-    /// <summary>How a lookup is begun here.</summary>
-    public Func<RingId, Step> Own { get; set; } = _ => throw new InvalidOperationException();
+    /// <summary>Changes whenever the holders may lack entries of this node's range.</summary>
+    private (int Range, int Successors, int Arrivals) State => (range.Changes, membership.Changes, _arrivals);
 
     /// <summary>
-    /// The nodes that hold a copy of each key of this one, in order: the next ones, one for each host.
+    /// The nodes that replicate this node's range. They are its first successors on distinct other hosts.
     /// </summary>
     public List<NodeRef> Holders() => Behind(node.Options.Replicas - 1);
 
     /// <summary>
-    /// The nodes that may know more of the keys here: the holders, or without copies the successor, which owned them.
+    /// The nodes that may have newer entries in this node's range. They are the holders and the former owners.
     /// </summary>
     public List<NodeRef> Others()
     {
         var others = Behind(Math.Max(1, node.Options.Replicas - 1));
         AddOwner(others, range.Former);
-        AddOwner(others, table.Successor); // Who left may have given it what is this node's.
+        AddOwner(others, table.Successor); // A leaving node may have handed this node's keys to it.
         return others;
     }
 
     /// <summary>
-    /// Adds a node that may have owned keys of this one; one of the same host, too, which holds no copies.
+    /// Adds a possible former owner. Unlike a holder, it may run on the same host as this node.
     /// </summary>
     private void AddOwner(List<NodeRef> others, NodeRef? owner)
     {
@@ -83,7 +94,8 @@ internal sealed class Replication(
     }
 
     /// <summary>
-    /// Compares the whole range with <see cref="Others"/> and settles it when all are heard; only holders get entries.
+    /// Compares the whole range with <see cref="Others"/>. Once all have responded, the range is settled, which means
+    /// that this node has the newest version of every key in it.
     /// </summary>
     public void Compare()
     {
@@ -96,13 +108,14 @@ internal sealed class Replication(
         var others = Others();
         var holders = Holders();
         var open = others.Count;
-        var all = true;
-        var (from, changes) = (range.Start, range.Changes);
+        var allResponded = true;
+        var allStored = true;
+        var (from, state) = (range.Start, State);
         if (open == 0)
         {
             if (table.Successors.Count > 0)
             {
-                range.Settle(from); // All others are classic nodes, which hold no copies.
+                range.Settle(from); // The other nodes are classic nodes, which keep no replicas.
             }
 
             return;
@@ -111,21 +124,22 @@ internal sealed class Replication(
         _isComparing = true;
         foreach (var other in others)
         {
-            var isHolder = holders.Contains(other);
-            new Comparison(node, questions, store, other, gives: isHolder, isCharge: isHolder, (isHeard, _) =>
+            var kind = holders.Contains(other) ? ComparisonKind.Replicate : ComparisonKind.Fetch;
+            new Comparison(node, questions, store, other, kind, result =>
             {
-                all &= isHeard;
+                allResponded &= result.IsComplete;
+                allStored &= result.IsComplete && !result.IsOtherFull;
+                _arrivals += result.HasFetched ? 1 : 0;
                 if (--open == 0)
                 {
-                    EndComparing(all && changes == range.Changes, from);
+                    _replicatedState = allStored ? state : null;
+                    EndComparing(allResponded && state.Range == range.Changes, from);
                 }
             }).Start(from, node.Self.Id);
         }
     }
 
-    /// <summary>
-    /// Takes entries to hold; a sender that is no longer their owner learns so by <see cref="Held.RangeStart"/>.
-    /// </summary>
+    /// <summary>Stores replicas from an owner, strays that this node owns, or the entries of a leaving node.</summary>
     public void Take(NodeRef from, Hold hold)
     {
         Charge(from, hold.ChargeFrom);
@@ -134,8 +148,7 @@ internal sealed class Replication(
         var isFull = false;
         foreach (var entry in hold.Entries)
         {
-            var isOwn = range.Owns(entry.Name.Place);
-            if (hold.ChargeFrom is null ? !isOwn : isOwn && membership.MayRead)
+            if (!Accepts(hold, entry))
             {
                 continue;
             }
@@ -143,23 +156,59 @@ internal sealed class Replication(
             if (!HasRoomFor(entry))
             {
                 isFull = true;
+                continue;
             }
-            else if (store.Merge(entry, node.Now) is not { } mine)
+
+            var mine = store.Find(entry.Name);
+            if (mine is null || mine.Version < entry.Version)
             {
-                HasTakenStrays |= hold.ChargeFrom is null;
+                store.Merge(entry, node.Now);
+                if (range.Owns(entry.Name.Place))
+                {
+                    _arrivals++;
+                    HasTakenStrays = true;
+                }
             }
-            else if (hold.ChargeFrom is not null && newerBytes < Comparison.MaxBytesPerMessage)
+            else if (
+                mine.Version > entry.Version
+                && hold.ChargeFrom is not null
+                && newerBytes < Comparison.MaxBytesPerMessage
+            )
             {
                 newerBytes += mine.Size;
                 newer.Add(store.ToSend(mine, node.Now));
             }
         }
 
-        node.Send(from, new Held(hold.Number, newer, range.Start, isFull));
+        node.Send(from, new Held(hold.Number, newer, range.Start, isFull, MustKeep: !IsRangeSafe()));
     }
 
+    private bool Accepts(Hold hold, Entry entry)
+    {
+        if (hold.IsHandover)
+        {
+            return true;
+        }
+
+        // Only the owner accepts a stray, so that strays do not multiply.
+        var isOwn = range.Owns(entry.Name.Place);
+        if (hold.ChargeFrom is null)
+        {
+            return isOwn;
+        }
+
+        // A delayed write from a former owner could undo writes that this node has acknowledged since. The sender
+        // learns from the range in the response that it no longer owns the key.
+        return !(isOwn && membership.MayRead);
+    }
+
+    /// <summary>Whether other nodes may delete their strays in this node's range.</summary>
+    /// <remarks>A leaving node may have finished its transfer, so it takes no responsibility for more keys.</remarks>
+    private bool IsRangeSafe() =>
+        membership.Standing == Standing.Member && (_replicatedState == State || Holders().Count == 0);
+
     /// <summary>
-    /// What makes the store no larger is always taken: removals above all, since they are what makes room.
+    /// Whether an entry fits. Removals always do, because a full store could otherwise never shrink.
     /// </summary>
     private bool HasRoomFor(Entry entry)
     {
@@ -167,7 +216,7 @@ internal sealed class Replication(
         return growth <= 0 || store.Bytes + growth <= node.Options.MaxStoreBytes;
     }
 
-    /// <summary>Another node wants entries by their names.</summary>
+    /// <summary>Returns the requested entries, up to the size limit of a message.</summary>
     public void Give(NodeRef to, Fetch fetch)
     {
         var found = new List<Entry>();
@@ -191,7 +240,7 @@ internal sealed class Replication(
         node.Send(to, new Fetched(fetch.Number, found, HasMore: asked < fetch.Names.Count));
     }
 
-    /// <summary>Another node wants what lies on a way round the ring.</summary>
+    /// <summary>Returns the next page of a range to a joining node.</summary>
     public void Give(NodeRef to, FetchRange fetch)
     {
         var entries = fetch.After is { } after ? store.After(after, fetch.To) : store.In(fetch.From, fetch.To);
@@ -199,16 +248,17 @@ internal sealed class Replication(
         node.Send(to, new Fetched(fetch.Number, store.ToSend(first, node.Now), hasMore));
     }
 
-    /// <summary>Another node compares its entries with those here.</summary>
+    /// <summary>Reports the parts of a range in which the sender's digests differ from the local ones.</summary>
     public void Answer(NodeRef from, Compare compare)
     {
         Charge(from, compare.IsCharge ? compare.From : null);
         var parts = Parts.Of(compare.From, compare.To);
+        var digests = Parts.Digests(store, compare.From, compare.To);
         var differences = new List<Difference>();
         for (var i = 0; i < parts.Count && i < compare.Parts.Count; i++)
         {
             var (start, end) = parts[i];
-            var mine = store.DigestOf(start, end);
+            var mine = digests[i];
             if (mine != compare.Parts[i])
             {
                 differences.Add(
@@ -220,7 +270,7 @@ internal sealed class Replication(
         node.Send(from, new Compared(compare.Number, differences));
     }
 
-    /// <summary>Gives the entries that nobody asked this node to hold to their owners, a message at a time.</summary>
+    /// <summary>Offers strays to their owners, one message at a time.</summary>
     public void MoveStrays()
     {
         _coverage.Expire();
@@ -232,7 +282,7 @@ internal sealed class Replication(
 
         if (!membership.IsOnRing || table.Successors.Count == 0 || _straysFrom == Instant.Forever)
         {
-            // Those who want copies held here have not all said so yet.
+            // The owners have not yet had time to tell this node which ranges it holds.
             (_noStrays, _straysFrom) = (node.Now, node.Now + _coverage.Term);
             return;
         }
@@ -249,9 +299,7 @@ internal sealed class Replication(
         else if (node.Now >= _straysFrom)
         {
             _movesStrays = true;
-            new Lookup(node, questions, stray.Name.Place, found => MoveTo(found.Owner, stray)).StartHere(
-                Own(stray.Name.Place)
-            );
+            protocol.FindSuccessor(stray.Name.Place, found => MoveTo(found.Owner, stray));
         }
     }
 
@@ -272,7 +320,7 @@ internal sealed class Replication(
             }
         }
 
-        // A classic node takes one entry with each call.
+        // A classic node accepts only one entry per call.
         var most = membership.Classic.Contains(owner.Address) ? MaxToClassic : strays.Count;
         var batch = store.ToSend(Batches.First(strays.GetRange(0, Math.Min(most, strays.Count)), out _), node.Now);
         _movesStrays = true;
@@ -282,7 +330,10 @@ internal sealed class Replication(
             reply =>
             {
                 _movesStrays = false;
-                if (reply is Held { IsFull: false } held && DropTaken(batch, held.RangeStart, owner.Id))
+                if (
+                    reply is Held { IsFull: false, MustKeep: false } held
+                    && DropTaken(batch, held.RangeStart, owner.Id)
+                )
                 {
                     MoveStrays();
                 }
@@ -311,7 +362,7 @@ internal sealed class Replication(
     }
 
     /// <summary>
-    /// Drops what nobody took for so long that it may have been removed elsewhere, and that forgotten.
+    /// Deletes strays that are so old that their keys may have been removed and the tombstones discarded.
     /// </summary>
     private void DropStrays()
     {
@@ -363,7 +414,7 @@ internal sealed class Replication(
         }
     }
 
-    /// <summary>Whether a part is too much to tell in one message: too many entries, or too long keys.</summary>
+    /// <summary>Whether a part has too many entries, or too long keys, to summarize in one message.</summary>
     private bool IsMuch(Digest digest, RingId from, RingId to)
     {
         var bytes = 0L;
