@@ -6,7 +6,7 @@ using Ordo.CommandLine;
 namespace Ordo.Commands;
 
 /// <summary>
-/// <c>ordo client</c>: asks for one id at a time, as typed (specs/s01 §6). It works in a terminal and with piped input.
+/// <c>ordo client</c>: asks for one id at a time, as typed. It works in a terminal and with piped input.
 /// </summary>
 internal static class ClientCommand
 {

@@ -4,7 +4,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Classic;
 
-/// <summary>A node in a table of the teaching ring, written <c>(24, 127.0.0.1:5001)</c> (specs/s08 §3).</summary>
+/// <summary>A node in a table of the teaching ring, written <c>(24, 127.0.0.1:5001)</c>.</summary>
 internal sealed record ClassicEntry(int Id, string Address)
 {
     private const string Separator = ", ";

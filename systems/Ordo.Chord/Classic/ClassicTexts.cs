@@ -1,7 +1,7 @@
 namespace Ordo.Chord.Classic;
 
 /// <summary>
-/// The words that travel in the teaching ring, to the letter (specs/s08 §3): existing programs compare and print them.
+/// The words that travel in the teaching ring, to the letter: existing programs compare and print them.
 /// </summary>
 internal static class ClassicTexts
 {

@@ -1,6 +1,6 @@
 namespace Ordo.Chord.Client;
 
-/// <summary>What a line of the interactive client asks for (specs/s08 §7).</summary>
+/// <summary>What a line of the interactive client asks for.</summary>
 internal abstract record ClientLine
 {
     private ClientLine() { }

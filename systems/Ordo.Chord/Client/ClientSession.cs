@@ -5,7 +5,7 @@ using Ordo.Machine;
 
 namespace Ordo.Chord.Client;
 
-/// <summary>The interactive client of any registry or node of the teaching protocol (specs/s08 §7).</summary>
+/// <summary>The interactive client of any registry or node of the teaching protocol.</summary>
 /// <remarks>It outlives wrong lines, addresses without anybody and answers that make no sense.</remarks>
 internal sealed class ClientSession(TextReader input, TextWriter output) : IDisposable
 {

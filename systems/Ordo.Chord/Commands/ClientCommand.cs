@@ -3,7 +3,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Chord.Commands;
 
-/// <summary><c>ordo chord client [ADDR]</c>: the interactive client (specs/s08 §7).</summary>
+/// <summary><c>ordo chord client [ADDR]</c>: the interactive client.</summary>
 internal static class ClientCommand
 {
     public static Verb Create()

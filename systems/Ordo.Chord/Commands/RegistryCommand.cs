@@ -7,7 +7,7 @@ using Ordo.Hosting;
 namespace Ordo.Chord.Commands;
 
 /// <summary>
-/// <c>ordo chord registry ADDR M</c>: hands out places to nodes and tells who is there (specs/s08 §4).
+/// <c>ordo chord registry ADDR M</c>: hands out places to nodes and tells who is there.
 /// </summary>
 internal static class RegistryCommand
 {

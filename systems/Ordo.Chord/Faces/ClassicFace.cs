@@ -7,7 +7,7 @@ using Ordo.Chord.Node;
 
 namespace Ordo.Chord.Faces;
 
-/// <summary>The node's half of <c>ChordServices</c> (specs/s08 §3); calls wait until the node has its id.</summary>
+/// <summary>The node's half of <c>ChordServices</c>; calls wait until the node has its id.</summary>
 /// <param name="ready">The host, once it is on its ring.</param>
 /// <param name="refresh">
 /// Has the table looked at again, in a registry's ring, since the owner of a place has asked for its keys.
@@ -21,7 +21,7 @@ internal sealed class ClassicFace(Task<NodeHost> ready, Func<int, CancellationTo
     private const int MaxHandedOverBytes = 3 * 1024 * 1024;
 
     /// <summary>
-    /// The fingers as a classic table has them: each node once, where it comes first; alone, itself (specs/s08 §4).
+    /// The fingers as a classic table has them: each node once, where it comes first; alone, itself.
     /// </summary>
     public static List<NodeRef> FingersOf(ChordNode node) =>
         [.. node.Table.Fingers.Select(finger => finger ?? node.Self).Distinct()];

@@ -6,7 +6,7 @@ using Ordo.Chord.Node;
 
 namespace Ordo.Chord.Faces;
 
-/// <summary><c>NodeService</c>: a node for clients of another implementation (specs/s08 §3, optional facade).</summary>
+/// <summary><c>NodeService</c>: a node for clients of another implementation.</summary>
 /// <remarks>
 /// Its clients print the second word of what <c>save</c> answers, and all of what the others do, as the id of the node.
 /// </remarks>

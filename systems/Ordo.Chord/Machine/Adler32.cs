@@ -1,7 +1,7 @@
 namespace Ordo.Chord.Machine;
 
 /// <summary>
-/// The checksum of zlib (RFC 1950, §8.2), by which the teaching ring gives keys their places (specs/s08 §5).
+/// The checksum of zlib (RFC 1950, §8.2), by which the teaching ring gives keys their places.
 /// </summary>
 internal static class Adler32
 {

@@ -53,7 +53,7 @@ internal sealed class NodeHost : IAsyncDisposable
     private Instant? _joinsSince;
 
     /// <summary>A host without nodes; <see cref="Start"/> gives it some.</summary>
-    /// <param name="print">Gets the lines of specs/s08 §6 for standard output; it must not wait.</param>
+    /// <param name="print">Gets the lines for standard output; it must not wait.</param>
     /// <param name="warn">Gets what goes wrong with other nodes, a line each.</param>
     public NodeHost(
         ChordOptions options,
@@ -168,8 +168,7 @@ internal sealed class NodeHost : IAsyncDisposable
         );
 
     /// <summary>
-    /// Takes what a classic node that has left saves here on its way out: it names the place instead of the key
-    /// (specs/s08 §6).
+    /// Takes what a classic node that has left saves here on its way out: it names the place instead of the key.
     /// </summary>
     /// <returns>
     /// Whether the place had no text; null when no such node has left, and the key is an ordinary one.
@@ -445,7 +444,7 @@ internal sealed class NodeHost : IAsyncDisposable
         _waiting.Add((node.Self.Id, number), submitted);
     }
 
-    /// <summary>Each node that a request to save passes says so (specs/s08 §6).</summary>
+    /// <summary>Each node that a request to save passes says so.</summary>
     private void PrintSave(OperationKind? kind, string? key)
     {
         if (kind is OperationKind.Save or OperationKind.Put)

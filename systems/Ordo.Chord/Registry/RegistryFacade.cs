@@ -5,7 +5,7 @@ using Ordo.Chord.Facade;
 namespace Ordo.Chord.Registry;
 
 /// <summary>
-/// <c>RegistryClientService</c>: the registry for clients of another implementation (specs/s08 §3, optional facade).
+/// <c>RegistryClientService</c>: the registry for clients of another implementation.
 /// </summary>
 internal sealed class RegistryFacade(RegistryKeeper keeper) : RegistryClientService.RegistryClientServiceBase
 {

@@ -6,7 +6,7 @@ using Ordo.CommandLine;
 namespace Ordo.Chord.Registry;
 
 /// <summary>
-/// The registry's half of <c>ChordServices</c> (specs/s08 §3 and §4). The methods of a node say whose they are.
+/// The registry's half of <c>ChordServices</c>. The methods of a node say whose they are.
 /// </summary>
 internal sealed class RegistryFace(RegistryKeeper keeper) : ChordServices.ChordServicesBase
 {

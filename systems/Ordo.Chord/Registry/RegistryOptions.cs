@@ -11,7 +11,7 @@ internal sealed record RegistryOptions(HostAndPort Address, int Bits, string Dat
     /// Whether a table without living nodes is forgotten at the start, so that ids begin anew. Default false.
     /// </summary>
     /// <remarks>
-    /// So it is in specs/s08 §4 ("nothing at start"); else the table stays, and its dead nodes go one by one.
+    /// The original registry starts empty. Otherwise, the table stays, and its dead nodes go one by one.
     /// </remarks>
     public bool ForgetsDeadRing { get; init; }
 

@@ -28,7 +28,7 @@ internal sealed class RegistryServer : IAsyncDisposable
     internal RegistryKeeper Keeper { get; }
 
     /// <summary>Opens the directory, reads the table, and listens.</summary>
-    /// <param name="print">Gets the lines of specs/s08 §4, one by one. It must not wait for who reads them.</param>
+    /// <param name="print">Gets the lines for standard output, one by one. It must not wait for who reads them.</param>
     /// <exception cref="CommandException">The directory cannot be used, or its table is another ring's.</exception>
     /// <exception cref="PortException">The port cannot be listened on.</exception>
     public static async Task<RegistryServer> StartAsync(

@@ -11,7 +11,7 @@ namespace Ordo.Chord.RegistryRing;
 
 /// <summary>Stands in for the nodes that speak the classic protocol only.</summary>
 /// <remarks>
-/// An operation becomes a call of the same method there (specs/s08 §5), and what comes back becomes the outcome. What
+/// An operation becomes a call of the same method there, and what comes back becomes the outcome. What
 /// only our own nodes can be asked is answered from the registry's table, so that no lookup takes the others for dead.
 /// </remarks>
 /// <param name="post">Takes an answer to whoever asked.</param>

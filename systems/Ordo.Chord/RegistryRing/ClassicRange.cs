@@ -6,7 +6,7 @@ using Ordo.Chord.Machine.Keys;
 namespace Ordo.Chord.RegistryRing;
 
 /// <summary>
-/// A range as <c>deligate_ids</c> tells it: every single id, and what comes back for them (specs/s08 §3).
+/// A range as <c>deligate_ids</c> tells it: every single id, and what comes back for them.
 /// </summary>
 internal static class ClassicRange
 {

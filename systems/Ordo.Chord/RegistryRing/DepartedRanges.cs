@@ -6,7 +6,7 @@ namespace Ordo.Chord.RegistryRing;
 /// <summary>The places of classic nodes that have left a short while ago: there a number as a key is a place.</summary>
 /// <remarks>
 /// Such a node gives its place back first, waits 1.5 s, and then saves everything on its successor, with the number of
-/// the place instead of the key (specs/s08 §6).
+/// the place instead of the key.
 /// </remarks>
 internal sealed class DepartedRanges
 {

@@ -21,7 +21,7 @@ internal sealed class RegistryLink(HostAndPort registry, HostAndPort self, PeerK
     /// </summary>
     private static readonly TimeSpan RegistrationTimeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>How often the table is asked for (specs/s08 §6).</summary>
+    /// <summary>How often the table is asked for.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     private readonly ClassicPeer _registry = new(registry, CallTimeout);
@@ -152,7 +152,7 @@ internal sealed class RegistryLink(HostAndPort registry, HostAndPort self, PeerK
         }
         catch (RpcException failure) when (failure.StatusCode is StatusCode.Unknown or StatusCode.Internal)
         {
-            // Registries of another make stumble over an id that they do not know (specs/s08 §4).
+            // Registries of another make stumble over an id that they do not know.
             var known = await _registry.GetChordInfoAsync(cancellation);
             if (PlaceOf(known.Info) == true)
             {

@@ -6,7 +6,8 @@ namespace Ordo.Classics.Hosting;
 
 /// <summary>Stores the records of one node in a write-ahead log. Each batch of records is written atomically.</summary>
 /// <remarks>
-/// A batch can be larger than a log record, so it is split into chunks. The first byte of a chunk says where it belongs.
+/// A batch can be larger than a log record, so it is split into chunks. Flags in the first byte of each chunk mark
+/// the first and the last chunk.
 /// Recovery ignores a batch whose last chunk is missing, because nothing that depends on it has been sent.
 /// </remarks>
 internal sealed class Journal : IDisposable

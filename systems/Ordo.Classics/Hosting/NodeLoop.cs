@@ -7,7 +7,7 @@ using Ordo.Storage;
 
 namespace Ordo.Classics.Hosting;
 
-/// <summary>The event loop that owns one node. Network code posts inputs to it and sends what the node produces.</summary>
+/// <summary>The event loop that owns one node. Network code posts its inputs and sends its outputs.</summary>
 /// <remarks>
 /// The loop handles all waiting inputs as one batch, so that one flush covers all of them (group commit).
 /// </remarks>

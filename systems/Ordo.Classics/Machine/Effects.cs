@@ -2,8 +2,9 @@ namespace Ordo.Classics.Machine;
 
 /// <summary>Collects what a node wants done after a batch of inputs.</summary>
 /// <remarks>
-/// The host makes all records of a batch durable, atomically, before it sends any message of that batch. A node can thus
-/// persist a change and acknowledge it in the same step: the acknowledgment never leaves before the change is on disk.
+/// The host makes all records of a batch durable, atomically, before it sends any message of that batch.
+/// A node can thus persist a change and acknowledge it in the same step. The acknowledgment never leaves before the
+/// change is on disk.
 /// </remarks>
 internal sealed class Effects<TMessage>
 {

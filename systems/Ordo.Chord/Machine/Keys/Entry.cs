@@ -36,7 +36,7 @@ internal readonly record struct EntryVersion(ulong Counter, ulong Stamp) : IComp
 
 /// <summary>Which key: its place, and its text.</summary>
 /// <param name="Key">
-/// Null for what a classic node handed over by place (specs/s08 §3, <c>deligate_ids</c>): any key there.
+/// Null for what a classic node handed over by place (<c>deligate_ids</c>): any key there.
 /// </param>
 internal readonly record struct EntryName(RingId Place, string? Key);
 

@@ -1,7 +1,7 @@
 namespace Ordo.Chord.Machine.Registry;
 
 /// <summary>
-/// The ids that a registry offers to nodes: uniform from 0 to 2^m − 1, the same in every registry (specs/s08 §2).
+/// The ids that a registry offers to nodes: uniform from 0 to 2^m − 1, the same in every registry.
 /// </summary>
 /// <remarks>
 /// An id may come again; whoever gives ids to nodes passes over those that are taken. A number of m + 1 bits is drawn

@@ -1,6 +1,6 @@
 namespace Ordo.Chord.Machine.Registry;
 
-/// <summary>The Mersenne Twister, from whose numbers the ids of the teaching ring are drawn (specs/s08 §2).</summary>
+/// <summary>The Mersenne Twister, from whose numbers the ids of the teaching ring are drawn.</summary>
 /// <remarks>
 /// Its period is 2^19937 − 1 (Matsumoto and Nishimura, "Mersenne Twister: A 623-dimensionally equidistributed uniform
 /// pseudo-random number generator", 1998); it is seeded by an array as in their version of 2002.

@@ -7,7 +7,7 @@ namespace Ordo.Chord.Machine.Registry;
 /// <param name="Address">Host and port, as others reach it.</param>
 internal sealed record RegisteredNode(int Id, string Address);
 
-/// <summary>All nodes of a ring and who follows whom (specs/s08 §4).</summary>
+/// <summary>All nodes of a ring and who follows whom.</summary>
 /// <remarks>
 /// A table never changes: a node that comes or goes makes another one of the next version, so that anybody may read
 /// this one meanwhile. An address may stand in it several times, since a process that was killed may register again

@@ -21,7 +21,7 @@ namespace Ordo.Classics.Machine.Files;
 /// <summary>The leader role of Zab. An instance serves one attempt to lead, and thus at most one epoch.</summary>
 internal sealed class ZabLeader
 {
-    /// <summary>A leader and a follower give each other up after this much silence.</summary>
+    /// <summary>A leader or follower ends the session after this much silence.</summary>
     public static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>

@@ -644,7 +644,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         }
     }
 
-    /// <summary>The update that the primary is broadcasting. It corresponds to the lock in the source.</summary>
+    /// <summary>The update that the primary is broadcasting. There is at most one at a time.</summary>
     private sealed record Broadcast(UpdateId Update, Instant StartedAt)
     {
         public HashSet<int> StoredBy { get; } = [];
