@@ -43,11 +43,14 @@ internal sealed class DataDirectory
 
     /// <summary>Checks that a sequencer that has issued nothing is really new, and has not lost its journal.</summary>
     /// <exception cref="CommandException">One of the servers has delivered an ID.</exception>
-    public void EnsureNothingDelivered(IEnumerable<int> ports)
+    /// <remarks>This includes servers that are no longer configured.</remarks>
+    public void EnsureNothingDelivered()
     {
-        foreach (var port in ports.Where(port => Directory.Exists(Path.Combine(_path, ServerPrefix + port))))
+        foreach (var directory in Directory.GetDirectories(_path, ServerPrefix + "*").Order(StringComparer.Ordinal))
         {
-            using var journal = OpenServer(port, out var server);
+            var name = Path.GetFileName(directory);
+            var port = name[ServerPrefix.Length..];
+            using var journal = Open(name, records => new ServerNode(records), out var server);
             if (server.Delivered > 0)
             {
                 throw new CommandException(

@@ -97,7 +97,7 @@ internal static class SequencerCommand
         using var journal = data.OpenSequencer(config.ServerPorts, out var node);
         if (node.IsNew && placement != ServerPlacement.External)
         {
-            data.EnsureNothingDelivered(config.ServerPorts);
+            data.EnsureNothingDelivered();
         }
 
         using var clients = new Listener(config.Address, SequencerHost.MaxClients);

@@ -280,6 +280,10 @@ public sealed partial class SequencerTests : IDisposable
 
         Directory.Delete(_folder["ordo-data/sequencer/sequencer"], recursive: true);
         (await RunAsync()).SaysOnly(1, $"Server {PortOf(0)} has delivered ID 1", "would issue it again");
+
+        // The same applies to a server that is no longer configured.
+        Directory.Move(_folder[$"ordo-data/sequencer/server-{PortOf(0)}"], _folder["ordo-data/sequencer/server-1"]);
+        (await RunAsync()).SaysOnly(1, "Server 1 has delivered ID 1");
     }
 
     [Fact]
