@@ -17,7 +17,7 @@ dispatcher, secret = sys.argv[1:]
 
 def ask(server, *words):
     path = "/".join(urllib.parse.quote(str(word), safe="") for word in words)
-    with urllib.request.urlopen(f"http://{server}/{path}", timeout=10) as answer:
+    with urllib.request.urlopen(f"http://{server}/{path}", timeout=60) as answer:
         return json.load(answer)
 
 

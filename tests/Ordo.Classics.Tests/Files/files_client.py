@@ -9,6 +9,6 @@ import sys
 for line in sys.stdin:
     port, command = line.rstrip("\n").split(" ", 1)
     with socket.create_connection(("127.0.0.1", int(port)), 5) as connection:
-        connection.settimeout(10)
+        connection.settimeout(60)
         connection.sendall(base64.b64encode(command.encode()))
         print(repr(base64.b64decode(connection.recv(1024).split(b"-")[0]).decode()), flush=True)

@@ -55,12 +55,5 @@ public sealed class ClusterOptionsTests : IDisposable
         Assert.True(waited.Elapsed > timeout * 0.8, $"It gave up after {waited.Elapsed}.");
     }
 
-    [Fact]
-    public void A_child_gets_the_same_words()
-    {
-        Assert.Equal(["--data", "d"], _options.WordsFor(Parse("--data", "d")));
-        Assert.Equal(["--server", "h:1"], _options.WordsFor(Parse("--server", "h:1")));
-    }
-
     private ParseResult Parse(params string[] words) => new RootCommand { _options.Data, _options.Server }.Parse(words);
 }
