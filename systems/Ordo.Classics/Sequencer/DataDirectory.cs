@@ -41,24 +41,27 @@ internal sealed class DataDirectory
     public Journal OpenServer(int port, out ServerNode node) =>
         Open(ServerPrefix + port, records => new ServerNode(records), out node);
 
-    /// <summary>Checks that a sequencer that has issued nothing is really new, and has not lost its journal.</summary>
-    /// <exception cref="CommandException">One of the servers has delivered an ID.</exception>
-    /// <remarks>This includes servers that are no longer configured.</remarks>
-    public void EnsureNothingDelivered()
+    /// <summary>Makes sure that the sequencer issues no ID that a server in this directory has delivered.</summary>
+    /// <remarks>
+    /// The sequencer's journal may be an older copy. Servers that are no longer configured are checked too.
+    /// </remarks>
+    /// <exception cref="CommandException">The sequencer's journal is lost, or a server's journal is in use.</exception>
+    public void ContinueAboveServers(SequencerNode sequencer)
     {
         foreach (var directory in Directory.GetDirectories(_path, ServerPrefix + "*").Order(StringComparer.Ordinal))
         {
             var name = Path.GetFileName(directory);
-            var port = name[ServerPrefix.Length..];
             using var journal = Open(name, records => new ServerNode(records), out var server);
-            if (server.Delivered > 0)
+            if (sequencer.IsNew && server.Delivered > 0)
             {
                 throw new CommandException(
-                    $"Server {port} has delivered ID {server.Delivered}, but the sequencer has no record of it and "
-                        + $"would issue it again. Restore {Path.Combine(_path, SequencerName)}, or choose an empty "
-                        + "directory with --data."
+                    $"Server {name[ServerPrefix.Length..]} has delivered ID {server.Delivered}, but the sequencer has "
+                        + $"no record of it and would issue it again. Restore {Path.Combine(_path, SequencerName)}, "
+                        + "or choose an empty directory with --data."
                 );
             }
+
+            sequencer.ContinueAbove(server.Delivered);
         }
     }
 

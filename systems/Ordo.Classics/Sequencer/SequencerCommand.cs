@@ -95,9 +95,9 @@ internal static class SequencerCommand
     {
         var data = new DataDirectory(dataPath);
         using var journal = data.OpenSequencer(config.ServerPorts, out var node);
-        if (node.IsNew && placement != ServerPlacement.External)
+        if (placement != ServerPlacement.External)
         {
-            data.EnsureNothingDelivered();
+            data.ContinueAboveServers(node);
         }
 
         using var clients = new Listener(config.Address, SequencerHost.MaxClients);

@@ -287,6 +287,30 @@ public sealed partial class SequencerTests : IDisposable
     }
 
     [Fact]
+    public async Task An_older_copy_of_the_counter_continues_above_the_servers()
+    {
+        var (counter, copy) = (_folder["ordo-data/sequencer/sequencer"], _folder["copy"]);
+        await IssueAsync(1);
+        Directory.CreateDirectory(copy);
+        foreach (var file in Directory.GetFiles(counter))
+        {
+            File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+        }
+
+        await IssueAsync(2);
+        Directory.Delete(counter, recursive: true);
+        Directory.Move(copy, counter);
+        await IssueAsync(3);
+
+        async Task IssueAsync(int expected)
+        {
+            await using var sequencer = await StartAsync(servers: 1);
+            Assert.Equal([expected], await GetIdsAsync(1));
+            await AcknowledgedAsync(sequencer, server: 0, expected);
+        }
+    }
+
+    [Fact]
     public async Task The_data_directory_of_a_cluster_member_is_rejected()
     {
         // The earlier sequencer stored its IDs in a topic of an embedded member, which locked the directory itself.
