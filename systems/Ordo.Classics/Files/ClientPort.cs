@@ -13,8 +13,8 @@ namespace Ordo.Classics.Files;
 /// <summary>The client port. Each connection carries one command and its response.</summary>
 internal sealed class ClientPort(NodeLoop<Message> loop, Action<string> print, CancellationToken stop)
 {
-    /// <summary>The length of the longest command in base64.</summary>
-    private const int MaxRequestBytes = FileCommand.MaxLength / 3 * 4;
+    /// <summary>The length of the longest command in base64, with an optional CR LF.</summary>
+    private const int MaxRequestBytes = (FileCommand.MaxLength / 3 * 4) + 2;
 
     /// <summary>A long response is encoded and sent in chunks of this many characters.</summary>
     private const int ResponseChunkLength = 16 * 1024;

@@ -11,15 +11,22 @@ internal sealed record FileCommand(string Operation, string File, string Text)
     /// <summary>The maximum length of a command, in characters.</summary>
     public const int MaxLength = 48 * 1024;
 
+    private static readonly char[] AsciiWhitespace = [' ', '\t', '\n', '\r', '\v', '\f'];
+
     /// <summary>Whether the command is a transaction, which the leader must order.</summary>
     public bool IsChange => Operation != "read";
 
     public int Length => Operation.Length + File.Length + Text.Length;
 
     /// <summary>Parses a command line. The words of the text are joined by single spaces.</summary>
+    /// <remarks>
+    /// Bytes that are not UTF-8 arrive as the replacement character. They are rejected, because different names would
+    /// otherwise denote the same file.
+    /// </remarks>
     public static bool TryParse(string line, [NotNullWhen(true)] out FileCommand? command)
     {
-        var words = line.Length <= MaxLength ? line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries) : [];
+        var isValid = line.Length <= MaxLength && !line.Contains('\uFFFD');
+        var words = isValid ? line.Split(AsciiWhitespace, StringSplitOptions.RemoveEmptyEntries) : [];
         command = words switch
         {
             ["create" or "delete" or "read", var file] => new FileCommand(words[0], file, ""),

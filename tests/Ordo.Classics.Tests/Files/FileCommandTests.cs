@@ -1,0 +1,21 @@
+using Ordo.Classics.Files;
+using Ordo.Classics.Machine.Files;
+
+namespace Ordo.Classics.Tests.Files;
+
+public sealed class FileCommandTests
+{
+    [Fact]
+    public void A_command_that_is_not_UTF8_is_rejected()
+    {
+        var request = Convert.ToBase64String([.. "create caf"u8, 0xE9]);
+        Assert.False(FileCommand.TryParse(Base64Message.Decode(request)![0], out _));
+    }
+
+    [Fact]
+    public void Only_ASCII_whitespace_separates_words()
+    {
+        Assert.True(FileCommand.TryParse("append\ta  10\u00A0kg\n", out var command));
+        Assert.Equal(new FileCommand("append", "a", "10\u00A0kg"), command);
+    }
+}
