@@ -67,8 +67,6 @@ public sealed class SystemCluster : IAsyncDisposable
             console.LogToStandardErrorThreshold = LogLevel.Trace
         );
 
-        // These clusters never grow, so only configured peers can belong to one. A bootstrap dials those in any case.
-        builder.Configuration["Ordo:cluster:discoveryMs"] = "0";
         builder.AddOrdoMember(configure);
         var host = builder.Build();
         try
