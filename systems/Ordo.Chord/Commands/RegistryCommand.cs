@@ -7,7 +7,7 @@ using Ordo.Hosting;
 namespace Ordo.Chord.Commands;
 
 /// <summary>
-/// <c>ordo chord registry ADDR M</c>: hands out places to nodes and tells who is there.
+/// <c>ordo chord registry ADDR M</c>: assigns IDs to nodes and lists the registered nodes.
 /// </summary>
 internal static class RegistryCommand
 {

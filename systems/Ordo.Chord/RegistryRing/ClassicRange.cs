@@ -6,7 +6,7 @@ using Ordo.Chord.Machine.Keys;
 namespace Ordo.Chord.RegistryRing;
 
 /// <summary>
-/// A range as <c>deligate_ids</c> tells it: every single id, and what comes back for them.
+/// A range as <c>deligate_ids</c> encodes it: a list of all its IDs, and the response for them.
 /// </summary>
 internal static class ClassicRange
 {

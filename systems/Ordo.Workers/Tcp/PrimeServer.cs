@@ -6,7 +6,7 @@ using Ordo.Workers.Machine.Framing;
 
 namespace Ordo.Workers.Tcp;
 
-/// <summary>Tells over TCP which numbers are prime.</summary>
+/// <summary>A TCP server that tests numbers for primality.</summary>
 /// <remarks>
 /// One thread accepts and queues; worker threads take a connection each and serve it until it ends. Every other face of
 /// Ordo stands on Kestrel, where no connection has a thread; here the threads and the queue that they block on are what

@@ -12,7 +12,7 @@ namespace Ordo.Workers.ZeroMq;
 /// </remarks>
 internal sealed class ClientHost : IDisposable
 {
-    /// <summary>How long a subscription may take to arrive, which nothing tells.</summary>
+    /// <summary>How long a subscription may take to arrive. ZeroMQ does not confirm it.</summary>
     private static readonly TimeSpan SubscriptionWait = TimeSpan.FromMilliseconds(300);
 
     /// <summary>How long texts may still come after the input's end and the last acknowledgement.</summary>

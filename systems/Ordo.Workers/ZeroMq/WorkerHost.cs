@@ -4,7 +4,7 @@ using Ordo.Workers.Machine.Broker;
 namespace Ordo.Workers.ZeroMq;
 
 /// <summary>
-/// A worker of a broker: answers one request after the other, and none while nobody would hear it.
+/// A worker of a broker. It handles one request at a time, and only while its response can be delivered.
 /// </summary>
 internal sealed class WorkerHost : IDisposable
 {
