@@ -26,6 +26,9 @@ internal sealed class Bootstrapper
     private readonly bool _isSecure;
     private readonly Dictionary<MemberId, Hello> _readyPeers = [];
     private readonly HashSet<MemberId> _unreachable = [];
+
+    /// <summary>The peers to which this member has sent a handshake since its last dial to them failed.</summary>
+    private readonly HashSet<MemberId> _contacted = [];
     private readonly DirectoryIdentity? _named;
 
     /// <param name="members">The configured members, including this one.</param>
@@ -87,6 +90,20 @@ internal sealed class Bootstrapper
         return remembersThisMember || roster.Of(_named.Mark) is null;
     }
 
+    /// <summary>Records that this member sends a handshake, as a request or as a response.</summary>
+    /// <remarks>
+    /// The handshake may report this member as ready, and the peer may then create the cluster. From now on, this
+    /// member must not create one on the assumption that the peer is unreachable.
+    /// </remarks>
+    public void OnSendingHandshake(MemberId peer)
+    {
+        if (_members.Contains(peer.Number))
+        {
+            _unreachable.Remove(peer.Number);
+            _contacted.Add(peer.Number);
+        }
+    }
+
     /// <summary>Records a handshake that is addressed to this member and is not from an existing cluster.</summary>
     public void OnHandshake(Hello hello)
     {
@@ -113,14 +130,20 @@ internal sealed class Bootstrapper
         {
             _unreachable.Remove(peer);
             _readyPeers.Remove(peer);
+            return;
         }
-        else
+
+        // This attempt may have begun before the last handshake, when the peer was not running yet. Attempts do not
+        // overlap, so the next one decides.
+        if (_contacted.Remove(peer))
         {
-            _unreachable.Add(peer);
-            if (_named is not null)
-            {
-                _readyPeers.Remove(peer); // No member waits for it to create the cluster.
-            }
+            return;
+        }
+
+        _unreachable.Add(peer);
+        if (_named is not null)
+        {
+            _readyPeers.Remove(peer); // No member waits for it to create the cluster.
         }
     }
 

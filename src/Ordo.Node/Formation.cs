@@ -215,8 +215,11 @@ public sealed class Formation
     private bool HasLeftCluster =>
         State is FormationState.Removed or FormationState.Replaced or FormationState.Duplicate;
 
-    public Hello HelloTo(MemberId peer, Incarnation? remembered = null) =>
-        new(
+    /// <summary>Creates the handshake that the caller is about to send on an open connection to a peer.</summary>
+    public Hello HelloTo(MemberId peer, Incarnation? remembered = null)
+    {
+        _bootstrapper.OnSendingHandshake(peer);
+        return new Hello(
             Identity.Id,
             peer,
             Identity.Mark,
@@ -234,6 +237,7 @@ public sealed class Formation
             NameHash = _nameHash,
             MayBootstrap = State == FormationState.Forming,
         };
+    }
 
     /// <summary>Ends the discovery period, in which an empty directory listens for an existing cluster.</summary>
     public void EndListening()

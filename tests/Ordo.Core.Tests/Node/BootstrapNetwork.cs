@@ -11,6 +11,9 @@ internal sealed class BootstrapNetwork
 {
     private readonly Dictionary<int, Machine> _running = [];
 
+    /// <summary>Runs one step of a connection attempt, and returns the next step or null after the last.</summary>
+    public delegate DialStep? DialStep();
+
     public long UnixMs { get; set; } = 1_800_000_000_000;
 
     /// <summary>The addresses on one side of a partition. Empty if there is none.</summary>
@@ -110,22 +113,44 @@ internal sealed class BootstrapNetwork
         OpenLog(machine);
     }
 
+    /// <summary>Runs a whole connection attempt, with nothing else happening in between.</summary>
     public void Dial(Machine dialer, MemberId peer)
+    {
+        var step = BeginDial(dialer, peer);
+        while (step is not null)
+        {
+            step = step();
+        }
+    }
+
+    /// <summary>Starts a connection attempt. Its result and its handshakes arrive when the caller runs the steps.</summary>
+    public DialStep? BeginDial(Machine dialer, MemberId peer)
     {
         if (!_running.TryGetValue(peer.Value, out var listener) || !CanReach(dialer, listener))
         {
-            dialer.Formation.OnDialFailed(peer, isReachable: false);
-            OpenLog(dialer);
-            return;
+            return () =>
+            {
+                dialer.Formation.OnDialFailed(peer, isReachable: false);
+                OpenLog(dialer);
+                return null;
+            };
         }
 
         var request = HelloOf(dialer, peer);
-        var rejection = Receive(listener, request);
-        var response = HelloOf(listener, request.From) with { IsResponse = true };
-        if (Receive(dialer, response) is null && rejection is null)
+        return () =>
         {
-            listener.Notes = listener.Notes.With(request.From, dialer.Formation.Identity.Starts[^1]);
-        }
+            var rejection = Receive(listener, request);
+            var response = HelloOf(listener, request.From) with { IsResponse = true };
+            return () =>
+            {
+                if (Receive(dialer, response) is null && rejection is null)
+                {
+                    listener.Notes = listener.Notes.With(request.From, dialer.Formation.Identity.Starts[^1]);
+                }
+
+                return null;
+            };
+        };
     }
 
     public Hello HelloOf(Machine machine, MemberId peer)

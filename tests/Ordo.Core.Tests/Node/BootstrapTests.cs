@@ -283,6 +283,33 @@ public sealed class BootstrapTests
         }
     }
 
+    /// <summary>There is no discovery period, and handshakes and failed dials are reported after any delay.</summary>
+    [Fact]
+    public void Members_of_a_named_cluster_whose_handshakes_overlap_create_one_cluster()
+    {
+        foreach (var seed in TestSeed.Range(fixedCount: 500, variableCount: 50))
+        {
+            var random = new SeededRandom(seed);
+            var network = new BootstrapNetwork();
+            var attempts = new Dictionary<(int Dialer, MemberId Peer), BootstrapNetwork.DialStep?>();
+            var all = Enumerable.Range(1, 3 + random.Below(3)).ToList();
+            foreach (var address in all.OrderBy(_ => random.NextBits()))
+            {
+                network.EndListening(network.StartEmpty(address, all, "orders"));
+                for (var steps = random.Below(address == all[^1] ? 100 : 30); steps > 0; steps--)
+                {
+                    var dialer = network.Running[random.Below(network.Running.Count)];
+                    var peer = dialer.Peers[random.Below(dialer.Peers.Count)];
+                    var next = attempts.GetValueOrDefault((dialer.Address, peer));
+                    attempts[(dialer.Address, peer)] = next is null ? network.BeginDial(dialer, peer) : next();
+                }
+            }
+
+            network.Settle();
+            Assert.True(network.Running.All(network.Serves), $"Seed {seed}: a member does not serve.");
+        }
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
