@@ -5,7 +5,9 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
@@ -53,7 +55,9 @@ public sealed class ServerPorts : IAsyncDisposable
     private WebApplication? _app;
 
     /// <summary>Prepares ports; nothing listens before <see cref="StartAsync"/>.</summary>
-    /// <param name="maxConnections">Open connections at most; one more is closed at once. Each costs some KB.</param>
+    /// <param name="maxConnections">
+    /// How many connections may be open. <see cref="ConnectionTable"/> describes which one is closed to admit another.
+    /// </param>
     /// <param name="closeTimeout">
     /// How long calls that are under way get to end by themselves when the ports close. Default 1 s.
     /// </param>
@@ -68,11 +72,14 @@ public sealed class ServerPorts : IAsyncDisposable
         _builder.Services.Configure<ConsoleLoggerOptions>(console =>
             console.LogToStandardErrorThreshold = LogLevel.Trace
         );
-        _builder
-            .WebHost.UseKestrelCore()
-            .ConfigureKestrel(kestrel =>
-                (kestrel.AddServerHeader, kestrel.Limits.MaxConcurrentConnections) = (false, maxConnections)
-            );
+        _builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.AddServerHeader = false);
+        var connections = new ConnectionTable.Group(ConnectionTable.Shared, maxConnections);
+        _builder.Services.RemoveAll<IConnectionListenerFactory>();
+        _builder.Services.AddSingleton<SocketTransportFactory>();
+        _builder.Services.AddSingleton<IConnectionListenerFactory>(services => new LimitedSocketTransport(
+            services.GetRequiredService<SocketTransportFactory>(),
+            connections
+        ));
     }
 
     /// <summary>Cancelled when the ports begin to close: streams without an end are to end then.</summary>
@@ -159,7 +166,12 @@ public sealed class ServerPorts : IAsyncDisposable
         }
     }
 
+    /// <summary>Records a valid request, so that a flood of silent connections does not displace this one.</summary>
+    public static void MarkActive(ConnectionContext connection) =>
+        connection.Features.Get<ConnectionTable.Entry>()!.MarkActive();
+
     /// <summary>A port on which a function serves each connection.</summary>
+    /// <remarks>The function calls <see cref="MarkActive"/> for each valid request.</remarks>
     /// <param name="shown">The address as messages name it; null for the address itself.</param>
     public void Listen(IPEndPoint address, ConnectionDelegate serve, string? shown = null) =>
         Listen(address, shown, listen => listen.Use(_ => serve));
@@ -207,6 +219,13 @@ public sealed class ServerPorts : IAsyncDisposable
     public async Task StartAsync(CancellationToken cancellation = default)
     {
         _app = _builder.Build();
+        _app.Use(next =>
+            context =>
+            {
+                context.Features.Get<ConnectionTable.Entry>()!.MarkActive();
+                return next(context);
+            }
+        );
         UseBrowserPolicy(_app);
         _maps.ForEach(map => map(_app));
         try

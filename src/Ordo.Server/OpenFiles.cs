@@ -1,4 +1,4 @@
-using System.Globalization;
+using Ordo.Shared;
 
 namespace Ordo.Server;
 
@@ -8,11 +8,11 @@ namespace Ordo.Server;
 /// </remarks>
 internal readonly struct OpenFiles(int limit)
 {
-    private const int Reserve = 400; // Some 250 libraries, which the runtime keeps open, and the log, snapshots and links of each member.
+    private const int Reserve = FileDescriptorLimit.Reserve;
     private const int LeastAboveReserve = 100;
     private const int Least = 16; // Even where that may be too many: a port that takes nobody is of no use.
 
-    public static OpenFiles OfProcess { get; } = new(Read());
+    public static OpenFiles OfProcess { get; } = new(FileDescriptorLimit.Read());
 
     public int Limit { get; } = limit;
 
@@ -32,18 +32,4 @@ internal readonly struct OpenFiles(int limit)
     public int PeerConnections(int members) => Math.Max(Least, Share(members) / 8);
 
     private int Share(int members) => (Limit - Reserve) / members;
-
-    private static int Read()
-    {
-        const string name = "Max open files";
-        const string limits = "/proc/self/limits"; // Elsewhere than on Linux there is none, and the runtime's own is far away.
-        var line = File.Exists(limits)
-            ? File.ReadLines(limits).First(line => line.StartsWith(name, StringComparison.Ordinal))
-            : name;
-        var words = line[name.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        return
-            words is [var soft, ..] && int.TryParse(soft, NumberStyles.None, CultureInfo.InvariantCulture, out var most)
-            ? most
-            : int.MaxValue;
-    }
 }

@@ -1,12 +1,11 @@
 using System.Buffers;
 using System.Buffers.Text;
-using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Ordo.Classics.Hosting;
-using Ordo.Classics.Machine;
 using Ordo.Classics.Machine.Files;
+using Ordo.Hosting;
 
 namespace Ordo.Classics.Files;
 
@@ -29,18 +28,6 @@ internal sealed class ClientPort(NodeLoop<Message> loop, Action<string> print, C
     /// </summary>
     private static readonly TimeSpan EndOfRequestSilence = TimeSpan.FromMilliseconds(30);
 
-    /// <summary>There is at most one entry per connection, and the listener limits the connections.</summary>
-    private readonly ConcurrentDictionary<Address, TaskCompletionSource<string>> _waiting = new();
-    private long _requestCount;
-
-    public void Respond(Address client, ClientResponse response)
-    {
-        if (_waiting.TryRemove(client, out var waiting))
-        {
-            waiting.SetResult(response.Text);
-        }
-    }
-
     public async Task ServeAsync(ConnectionContext client)
     {
         print($"CLIENT_LISTENER: GOT CONNECTION FROM {client.RemoteEndPoint}");
@@ -48,6 +35,7 @@ internal sealed class ClientPort(NodeLoop<Message> loop, Action<string> print, C
         {
             if (await ReadRequestAsync(client.Transport.Input) is { } line)
             {
+                ServerPorts.MarkActive(client);
                 await WriteResponseAsync(client.Transport.Output, await ExecuteAsync(line));
                 await WaitForCloseAsync(client);
             }
@@ -130,11 +118,8 @@ internal sealed class ClientPort(NodeLoop<Message> loop, Action<string> print, C
         }
 
         print($"MAIN_WORKER: CARRYING OUT TASK: {line}");
-        var client = Address.Client(Interlocked.Increment(ref _requestCount));
-        var response = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _waiting[client] = response;
-        await loop.ReceiveAsync(client, new ClientRequest(command), stop);
-        return await response.Task.WaitAsync(stop);
+        var response = await loop.RequestAsync(new ClientRequest(command), stop);
+        return ((ClientResponse)response).Text;
     }
 
     /// <summary>Waits briefly for the client to close. Closing with unread data could discard the response.</summary>

@@ -131,9 +131,6 @@ internal sealed class FilesHost
             case Applied applied:
                 _historyFile.Write(applied);
                 break;
-            case ClientResponse response:
-                _clientPort.Respond(to, response);
-                break;
             case ElectionMessage election:
                 _serverPort.Send((int)to.Number, election);
                 break;

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Connections;
 using Ordo.Classics.Hosting;
 using Ordo.Classics.Machine;
 using Ordo.Classics.Machine.Files;
+using Ordo.Hosting;
 
 namespace Ordo.Classics.Files;
 
@@ -46,6 +47,7 @@ internal sealed class LeaderPort(IReadOnlyList<FilesServer> peers, NodeLoop<Mess
         {
             if (await PeerStream.ReadAsync(input, stop) is FollowerInfo info && _peers.ContainsKey(info.Sender.Server))
             {
+                ServerPorts.MarkActive(incoming);
                 var (connection, previous) = Replace(info.Sender.Server, isIncoming: true);
                 await RunAsync(connection, previous, async cancellation =>
                 {

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Connections;
 using Ordo.Classics.Hosting;
 using Ordo.Classics.Machine;
 using Ordo.Classics.Machine.Files;
+using Ordo.Hosting;
 
 namespace Ordo.Classics.Files;
 
@@ -45,6 +46,7 @@ internal sealed class ServerPort(IReadOnlyList<FilesServer> peers, NodeLoop<Mess
                 && _queues.ContainsKey(message.Sender.Server)
             )
             {
+                ServerPorts.MarkActive(connection);
                 await loop.ReceiveAsync(Address.Node(message.Sender.Server), message, stop);
             }
         }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Threading.Channels;
 using Ordo.Classics.Machine;
@@ -13,7 +14,7 @@ namespace Ordo.Classics.Hosting;
 /// </remarks>
 /// <param name="node">The state machine.</param>
 /// <param name="journal">Stores the node's records.</param>
-/// <param name="send">Queues a message for the network. It runs on the loop and must not block.</param>
+/// <param name="send">Handles a message for a node or the host. It runs on the loop and must not block.</param>
 /// <param name="print">Prints a console line. It runs on the loop and must not block.</param>
 internal sealed class NodeLoop<TMessage>(
     INode<TMessage> node,
@@ -32,6 +33,10 @@ internal sealed class NodeLoop<TMessage>(
     );
     private readonly Effects<TMessage> _effects = new();
     private readonly long _startedAt = Stopwatch.GetTimestamp();
+
+    /// <summary>There is at most one entry per connection, and the listeners limit the connections.</summary>
+    private readonly ConcurrentDictionary<Address, TaskCompletionSource<TMessage>> _waitingClients = new();
+    private long _requestCount;
     private Instant _timerDueAt = Instant.Forever;
 
     private Instant Now => default(Instant) + Stopwatch.GetElapsedTime(_startedAt);
@@ -39,6 +44,24 @@ internal sealed class NodeLoop<TMessage>(
     /// <summary>Posts a message to the node. It waits while the queue is full.</summary>
     public ValueTask ReceiveAsync(Address from, TMessage message, CancellationToken cancellation) =>
         _inputs.Writer.WriteAsync(now => node.Receive(from, message, now, _effects), cancellation);
+
+    /// <summary>Posts a client's request to the node, and returns the node's response.</summary>
+    /// <remarks>Cancellation only ends the wait. The request may still take effect.</remarks>
+    public async Task<TMessage> RequestAsync(TMessage request, CancellationToken cancellation)
+    {
+        var client = Address.Client(Interlocked.Increment(ref _requestCount));
+        var response = new TaskCompletionSource<TMessage>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _waitingClients[client] = response;
+        try
+        {
+            await ReceiveAsync(client, request, cancellation);
+            return await response.Task.WaitAsync(cancellation);
+        }
+        finally
+        {
+            _waitingClients.TryRemove(client, out _);
+        }
+    }
 
     /// <summary>Reports a connection that broke or could not be opened. It waits while the queue is full.</summary>
     public ValueTask OnDisconnectedAsync(Address peer, CancellationToken cancellation) =>
@@ -89,7 +112,14 @@ internal sealed class NodeLoop<TMessage>(
 
         foreach (var (to, message) in _effects.Messages)
         {
-            send(to, message);
+            if (!to.IsClient || to == Address.Host)
+            {
+                send(to, message);
+            }
+            else if (_waitingClients.TryRemove(to, out var response))
+            {
+                response.SetResult(message);
+            }
         }
 
         _effects.Clear();

@@ -5,6 +5,9 @@ namespace Ordo.Classics.Machine;
 /// <param name="IsClient">Whether this is a client request. Such an address is valid until the node restarts.</param>
 internal readonly record struct Address(long Number, bool IsClient)
 {
+    /// <summary>The receiver of messages for the node's own host. Client requests are numbered from 1.</summary>
+    public static Address Host => Client(0);
+
     public static Address Node(int number) => new(number, IsClient: false);
 
     public static Address Client(long number) => new(number, IsClient: true);

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Net;
 using Ordo.Classics.Hosting;
 using Ordo.Classics.Machine;
@@ -29,11 +28,6 @@ internal sealed class IdServer
     private readonly PeerProtocol _peerProtocol;
     private readonly Dictionary<int, PeerLink> _links;
     private readonly NodeLoop<Message> _loop;
-
-    /// <summary>The calls of <c>get_id</c> in progress. The port's connection limit bounds their number.</summary>
-    private readonly ConcurrentDictionary<long, TaskCompletionSource<Message>> _calls = new();
-
-    private long _callCount;
 
     private IdServer(int number, ServerOptions options, Journal journal, ServerState? state, ServerLog log)
     {
@@ -84,18 +78,13 @@ internal sealed class IdServer
         await using var clientPort = await XmlRpcPort.ListenAsync(clientAddress, OnClientCallAsync, stop);
         _log.Info($"SERVER {number} CAN HANDLE CLIENT REQUESTS ON {_config.Address}:{clientAddress.Port}");
 
-        // If one of the tasks fails, the others are canceled and its exception is thrown.
-        List<Func<CancellationToken, Task>> tasks = [_loop.RunAsync];
+        List<Func<CancellationToken, Task>> loops = [_loop.RunAsync];
         foreach (var link in _links.Values)
         {
-            tasks.Add(cancellation => link.RunAsync(_loop, cancellation));
+            loops.Add(cancellation => link.RunAsync(_loop, cancellation));
         }
 
-        await Parallel.ForEachAsync(
-            tasks,
-            new ParallelOptions { CancellationToken = stop, MaxDegreeOfParallelism = tasks.Count },
-            async (run, cancellation) => await run(cancellation)
-        );
+        await TaskGroup.RunAsync(loops, stop);
     }
 
     private async Task<object?> OnClientCallAsync(XmlRpcCall call, CancellationToken cancellation)
@@ -105,21 +94,8 @@ internal sealed class IdServer
             throw XmlRpcFaultException.NotSupported(call.Method);
         }
 
-        var number = Interlocked.Increment(ref _callCount);
-        var completion = new TaskCompletionSource<Message>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _calls[number] = completion;
-        try
-        {
-            await _loop.ReceiveAsync(Address.Client(number), new GetId(), cancellation);
-            var response = await completion.Task.WaitAsync(cancellation);
-            return response is IdIssued issued
-                ? issued.Id
-                : throw new XmlRpcFaultException(((Unavailable)response).Reason);
-        }
-        finally
-        {
-            _calls.TryRemove(number, out _);
-        }
+        var response = await _loop.RequestAsync(new GetId(), cancellation);
+        return response is IdIssued issued ? issued.Id : throw new XmlRpcFaultException(((Unavailable)response).Reason);
     }
 
     private async Task<object?> OnPeerCallAsync(XmlRpcCall call, CancellationToken cancellation)
@@ -140,15 +116,5 @@ internal sealed class IdServer
         return result;
     }
 
-    private void Send(Address to, Message message)
-    {
-        if (!to.IsClient)
-        {
-            _links[(int)to.Number].Send(message);
-        }
-        else if (_calls.TryGetValue(to.Number, out var completion))
-        {
-            completion.TrySetResult(message);
-        }
-    }
+    private void Send(Address to, Message message) => _links[(int)to.Number].Send(message);
 }

@@ -12,12 +12,16 @@ internal sealed class Listener : IDisposable
 
     private readonly Socket _socket;
     private readonly SemaphoreSlim _freeHandlers;
+    private readonly ConnectionTable.Group _connections;
 
     /// <summary>Starts listening. Connections wait in the backlog until <see cref="RunAsync"/> is called.</summary>
+    /// <param name="address">The address to listen on.</param>
+    /// <param name="maxConnections">How many connections may be open. A further one closes the oldest.</param>
     /// <param name="maxHandlers">How many handlers may run at once. Further connections wait in the backlog.</param>
     /// <exception cref="PortException">The port is taken, or the address does not belong to this machine.</exception>
-    public Listener(IPEndPoint address, int maxHandlers)
+    public Listener(IPEndPoint address, int maxConnections, int maxHandlers)
     {
+        _connections = new ConnectionTable.Group(ConnectionTable.Shared, maxConnections);
         _freeHandlers = new SemaphoreSlim(maxHandlers);
         _socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
@@ -38,7 +42,8 @@ internal sealed class Listener : IDisposable
     }
 
     /// <summary>Accepts connections until it is canceled.</summary>
-    /// <param name="handle">Takes ownership of a connection. It must handle that connection's errors.</param>
+    /// <param name="handle">Serves a connection. Its token is also canceled if the connection is evicted.</param>
+    /// <param name="stop">Ends the loop and all handlers.</param>
     public async Task RunAsync(Func<Socket, CancellationToken, Task> handle, CancellationToken stop)
     {
         while (true)
@@ -58,12 +63,26 @@ internal sealed class Listener : IDisposable
 
         async Task HandleAsync(Socket connection)
         {
+            // This source has no timer, so it needs no disposal. An eviction may cancel it after the handler has ended.
+            var ended = new CancellationTokenSource();
+            using var onStop = stop.Register(ended.Cancel);
+            using var entry = _connections.Add(() =>
+            {
+                ended.Cancel();
+                connection.Dispose();
+            });
             try
             {
-                await handle(connection, stop);
+                await handle(connection, ended.Token);
+            }
+            catch (Exception error)
+                when (error is SocketException or ObjectDisposedException or OperationCanceledException)
+            {
+                // The peer has left or is too slow, the connection was evicted, or the server is stopping.
             }
             finally
             {
+                connection.Dispose();
                 _freeHandlers.Release();
             }
         }

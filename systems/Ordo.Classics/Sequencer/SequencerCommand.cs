@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Ordo.Classics.Hosting;
 using Ordo.CommandLine;
 using Ordo.Hosting;
 using Ordo.Systems;
@@ -100,7 +101,7 @@ internal static class SequencerCommand
             data.ContinueAboveServers(node);
         }
 
-        using var clients = new Listener(config.Address, SequencerHost.MaxClients);
+        using var clients = SequencerHost.Listen(config.Address);
         var sequencer = new SequencerHost(node, journal, config.ServerAddresses, print);
         await (
             placement switch
@@ -132,11 +133,10 @@ internal static class SequencerCommand
         ThreadPool.GetMinThreads(out var workerThreads, out var ioThreads);
         ThreadPool.SetMinThreads(workerThreads + Math.Min(config.Servers, MaxFlushThreads), ioThreads);
 
-        using var connections = ServerHost.CreateConnectionTable(config.Servers);
         List<Func<CancellationToken, Task>> loops = [];
         foreach (var address in config.ServerAddresses)
         {
-            loops.Add(token => ServerHost.RunAsync(address, data, connections, print, token));
+            loops.Add(token => ServerHost.RunAsync(address, data, print, token));
         }
 
         await TaskGroup.RunAsync([.. loops, runSequencer], stop);
@@ -198,8 +198,7 @@ internal static class SequencerCommand
                 var endPoint = ServerPorts.Resolve(parsed.GetRequiredValue(address));
                 var data = new DataDirectory(parsed.GetRequiredValue(dataPath));
                 await using var printer = CreatePrinter();
-                using var connections = ServerHost.CreateConnectionTable(servers: 1);
-                await ServerHost.RunAsync(endPoint, data, connections, printer.Print, stop);
+                await ServerHost.RunAsync(endPoint, data, printer.Print, stop);
             }
         );
         return verb;

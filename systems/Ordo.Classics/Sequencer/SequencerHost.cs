@@ -1,9 +1,9 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Ordo.Classics.Hosting;
 using Ordo.Classics.Machine;
 using Ordo.Classics.Machine.Sequencer;
+using Ordo.Hosting;
 
 namespace Ordo.Classics.Sequencer;
 
@@ -11,16 +11,15 @@ namespace Ordo.Classics.Sequencer;
 internal sealed class SequencerHost
 {
     /// <summary>How many clients are served at once. Further ones wait in the listen backlog.</summary>
-    public const int MaxClients = 4096;
+    /// <remarks>With at most half of the table, clients are not evicted by a flood on one other port.</remarks>
+    private static readonly int MaxClients = Math.Min(4096, ConnectionTable.Shared.Capacity / 2);
 
     /// <summary>How long a client may keep its connection after the response.</summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
     private readonly NodeLoop<SequencerMessage> _loop;
     private readonly Dictionary<long, ServerSender> _senders;
-    private readonly ConcurrentDictionary<long, TaskCompletionSource<long>> _clients = new();
     private readonly Action<string> _print;
-    private long _clientCount;
 
     public SequencerHost(SequencerNode node, Journal journal, IEnumerable<IPEndPoint> servers, Action<string> print)
     {
@@ -28,6 +27,10 @@ internal sealed class SequencerHost
         _senders = servers.ToDictionary(server => (long)server.Port, server => new ServerSender(server, _loop, print));
         _print = print;
     }
+
+    /// <summary>Opens the client port.</summary>
+    /// <exception cref="PortException">The port is taken, or the address does not belong to this machine.</exception>
+    public static Listener Listen(IPEndPoint address) => new(address, MaxClients, maxHandlers: MaxClients);
 
     /// <summary>Serves the clients of a port until it is canceled.</summary>
     public Task RunAsync(Listener clients, CancellationToken stop)
@@ -49,48 +52,18 @@ internal sealed class SequencerHost
     }
 
     /// <summary>Serves a client. The connection itself is the request, because some clients send nothing.</summary>
-    private async Task ServeAsync(Socket client, CancellationToken stop)
+    private async Task ServeAsync(Socket client, CancellationToken cancellation)
     {
-        try
-        {
-            var from = (IPEndPoint)client.RemoteEndPoint!;
-            _print($"Getid Req Received from client {from.Port} {from.Address}");
-            var id = await GetIdAsync(stop);
-            await client.SendAsync(Wire.Encode(id), stop);
-            _print("And back to client");
+        var from = (IPEndPoint)client.RemoteEndPoint!;
+        _print($"Getid Req Received from client {from.Port} {from.Address}");
+        var response = await _loop.RequestAsync(SequencerMessage.Request, cancellation);
+        await client.SendAsync(Wire.Encode(response.Id), cancellation);
+        _print("And back to client");
 
-            // The side that closes first enters TIME_WAIT. Here that does not use up the client's ephemeral ports.
-            client.Shutdown(SocketShutdown.Send);
-            await DrainAsync(client);
-        }
-        catch (Exception error) when (error is SocketException or OperationCanceledException)
-        {
-            // The client has left or keeps its connection for too long, or the sequencer is stopping.
-        }
-        finally
-        {
-            client.Dispose();
-        }
+        // The side that closes first enters TIME_WAIT. Here that does not use up the client's ephemeral ports.
+        client.Shutdown(SocketShutdown.Send);
+        await DrainAsync(client);
     }
 
-    private async Task<long> GetIdAsync(CancellationToken stop)
-    {
-        var number = Interlocked.Increment(ref _clientCount);
-        var response = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _clients[number] = response;
-        await _loop.ReceiveAsync(Address.Client(number), SequencerMessage.Request, stop);
-        return await response.Task.WaitAsync(stop);
-    }
-
-    private void Send(Address to, SequencerMessage message)
-    {
-        if (!to.IsClient)
-        {
-            _senders[to.Number].Send(message.Id);
-        }
-        else if (_clients.TryRemove(to.Number, out var response))
-        {
-            response.SetResult(message.Id);
-        }
-    }
+    private void Send(Address to, SequencerMessage message) => _senders[to.Number].Send(message.Id);
 }

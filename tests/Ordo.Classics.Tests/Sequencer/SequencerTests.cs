@@ -195,7 +195,6 @@ public sealed partial class SequencerTests : IDisposable
             Assert.Equal("", await ReadToEndAsync(connection));
         }
 
-        using var table = ServerHost.CreateConnectionTable(servers: 1);
         List<Socket> flood = [];
         try
         {
@@ -206,7 +205,7 @@ public sealed partial class SequencerTests : IDisposable
             }
 
             Assert.Equal("", await ReadToEndAsync(flood[0]));
-            for (var count = 0; count < table.Capacity; count++)
+            for (var count = 0; count < ServerHost.MaxConnections; count++)
             {
                 flood.Add(await SendAsync(PortOf(0), ""));
             }

@@ -123,7 +123,7 @@ internal sealed class BootstrapNetwork
         }
     }
 
-    /// <summary>Starts a connection attempt. Its result and its handshakes arrive when the caller runs the steps.</summary>
+    /// <summary>Starts a connection attempt. Its result and handshakes arrive when the caller runs the steps.</summary>
     public DialStep? BeginDial(Machine dialer, MemberId peer)
     {
         if (!_running.TryGetValue(peer.Value, out var listener) || !CanReach(dialer, listener))

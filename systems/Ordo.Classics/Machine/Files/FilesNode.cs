@@ -24,9 +24,6 @@ internal sealed record FilesNodeOptions(int Self, IReadOnlyList<int> Servers, lo
 /// </summary>
 internal sealed class FilesNode : INode<Message>
 {
-    /// <summary>The address to which <see cref="Applied"/> is sent. Client requests are numbered from 1.</summary>
-    public static readonly Address Host = Address.Client(0);
-
     /// <summary>How long a change waits for its commit. Clients expect a response within five seconds.</summary>
     public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(4);
 
@@ -276,7 +273,7 @@ internal sealed class FilesNode : INode<Message>
 
         var transactions = _history.Transactions.Take(_appliedCount.._history.CommittedCount).ToList();
         _appliedCount = _history.CommittedCount;
-        _context.Effects.Send(Host, new Applied(transactions, IsWholeHistory: isRebuilt));
+        _context.Effects.Send(Address.Host, new Applied(transactions, IsWholeHistory: isRebuilt));
         foreach (var transaction in transactions)
         {
             var response = _files.Apply(transaction.Command);

@@ -1,4 +1,4 @@
-namespace Ordo.Classics.Sequencer;
+namespace Ordo.Classics.Hosting;
 
 /// <summary>Runs loops that depend on each other.</summary>
 internal static class TaskGroup

@@ -3,9 +3,9 @@ using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Ordo.Server.OnePort;
+namespace Ordo.Shared;
 
-/// <summary>A connection that was accepted, as it is passed on: the same in everything but its end.</summary>
+/// <summary>Forwards everything but disposal to an accepted connection.</summary>
 internal abstract class PassedConnection(ConnectionContext accepted) : ConnectionContext
 {
     public override string ConnectionId
