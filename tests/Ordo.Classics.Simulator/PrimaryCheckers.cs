@@ -29,7 +29,7 @@ internal sealed class PrimaryCheckers(Protocol protocol, int servers)
 
     public void OnStart(int server) => _starts[server] = _starts.GetValueOrDefault(server) + 1;
 
-    /// <summary>Allows a disk to be lost if the remaining ones include a server of every majority.</summary>
+    /// <summary>Allows a disk to be lost if the remaining ones include a server of every quorum.</summary>
     public bool TryLoseDisk(int server)
     {
         if (_disks.Keys.Count(other => other != server) < NodeSettings.OverlapOf(servers))
@@ -137,7 +137,7 @@ internal sealed class PrimaryCheckers(Protocol protocol, int servers)
     private void CheckStored(long id)
     {
         var copies = _everStored.Values.Count(stored => stored >= id);
-        var required = protocol == Protocol.Primary ? NodeSettings.MajorityOf(servers) : servers;
+        var required = protocol == Protocol.Primary ? NodeSettings.QuorumOf(servers) : servers;
         Require(
             copies >= required,
             Durability,

@@ -33,7 +33,7 @@ internal sealed class DataDirectory(string path)
 
     /// <summary>Moves all servers above the highest value and view that any of them has stored.</summary>
     /// <remarks>
-    /// A majority of five servers need not overlap with a majority of three, and the two protocols keep an ID on
+    /// A quorum of five servers need not overlap with a quorum of three, and the two protocols keep an ID on
     /// different servers. The controller therefore does this before every run. It includes the servers that are no
     /// longer configured, and it holds all directory locks, so no server of an earlier run is still issuing IDs.
     /// </remarks>

@@ -171,7 +171,7 @@ internal static class PrimaryCommand
         private readonly Option<string> _protocol = new Option<string>("--protocol")
         {
             Description =
-                "How requests are ordered. 'primary' needs a majority of the servers. 'multicast' is Lamport's totally "
+                "How requests are ordered. 'primary' needs a quorum of the servers. 'multicast' is Lamport's totally "
                 + "ordered multicast, which has no primary, needs FIFO channels, and blocks while any server is down.",
             DefaultValueFactory = _ => "primary",
         }.AcceptOnlyFromAmong("primary", "multicast");

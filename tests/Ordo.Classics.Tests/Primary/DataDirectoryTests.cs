@@ -25,7 +25,7 @@ public sealed class DataDirectoryTests : IDisposable
         Assert.Equal(70, state!.LastId);
         Assert.True(state.View > 6);
 
-        // Servers 2 and 3 are a majority of the old configuration, so they must not run with it again.
+        // Servers 2 and 3 are a quorum of the old configuration, so they must not run with it again.
         AssertRejected("last used with 1 servers", () => Data.OpenServer(2, Protocol.Primary, servers: 3, out _));
     }
 

@@ -19,7 +19,7 @@ public sealed class PrimaryBackupNodeTests
         var view = StartPrimary(servers: 5);
         Assert.Equal([3, 4, 5], Receivers<UpdateId>(Receive(2, new InsertIntoQueue(view, Request: 7))));
         Assert.Empty(Receive(3, new UpdateAck(view, Id: 1, LastId: 1)));
-        Assert.Empty(Receive(4, new UpdateAck(view, Id: 1, LastId: 1))); // This is a majority, but server 5 is live.
+        Assert.Empty(Receive(4, new UpdateAck(view, Id: 1, LastId: 1))); // This is a quorum, but server 5 is live.
         Assert.DoesNotContain(Tick(NodeSettings.TickInterval), sent => sent is (2, UpdateId { Id: 1 }));
         Assert.Contains(Receive(5, new UpdateAck(view, Id: 1, LastId: 1)), sent =>
             sent is (2, UpdateId { Id: 1, Requests: [7], IsCommitted: true })
@@ -27,7 +27,7 @@ public sealed class PrimaryBackupNodeTests
     }
 
     [Fact]
-    public void A_silent_backup_is_skipped_and_the_requesting_server_completes_the_majority()
+    public void A_silent_backup_is_skipped_and_the_requesting_server_completes_the_quorum()
     {
         var view = StartPrimary(servers: 3);
         Receive(2, new InsertIntoQueue(view, Request: 7));
@@ -40,7 +40,7 @@ public sealed class PrimaryBackupNodeTests
     }
 
     [Fact]
-    public void A_primary_without_a_majority_issues_no_id()
+    public void A_primary_without_a_quorum_issues_no_id()
     {
         StartPrimary(servers: 3);
         _node.OnDisconnected(Address.Node(2), _now, _effects);
@@ -51,7 +51,7 @@ public sealed class PrimaryBackupNodeTests
     }
 
     [Fact]
-    public void A_server_with_an_empty_directory_joins_no_majority_until_all_others_have_responded()
+    public void A_server_with_an_empty_directory_joins_no_quorum_until_all_others_have_responded()
     {
         Start(number: 5, servers: 5, stored: null);
         foreach (var server in (int[])[1, 2, 3])

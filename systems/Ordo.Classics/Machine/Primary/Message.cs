@@ -20,7 +20,7 @@ internal sealed record InsertIntoQueue(long View, long Request) : Message;
 /// <param name="Id">The new value, which is the ID of the last request.</param>
 /// <param name="Requester">The server at which the clients wait.</param>
 /// <param name="Requests">The requests that get the consecutive IDs up to <paramref name="Id"/>.</param>
-/// <param name="IsCommitted">Whether a majority has stored the value, so that the clients may be answered.</param>
+/// <param name="IsCommitted">Whether a quorum has stored the value, so that the clients may be answered.</param>
 internal sealed record UpdateId(long View, long Id, int Requester, IReadOnlyList<long> Requests, bool IsCommitted)
     : Message
 {

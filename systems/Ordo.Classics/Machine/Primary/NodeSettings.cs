@@ -15,10 +15,11 @@ internal sealed record NodeSettings(int Number, int Servers, TimeSpan FailureTim
     /// <summary>The numbers of all other servers.</summary>
     public IReadOnlyList<int> Peers { get; } = [.. Enumerable.Range(1, Servers).Where(server => server != Number)];
 
-    public int Majority => MajorityOf(Servers);
+    public int Quorum => QuorumOf(Servers);
 
-    public static int MajorityOf(int servers) => (servers / 2) + 1;
+    /// <summary>Returns the size of a quorum. It is more than half of the servers, so any two quorums overlap.</summary>
+    public static int QuorumOf(int servers) => (servers / 2) + 1;
 
-    /// <summary>Returns how many servers it takes to include at least one server of every majority.</summary>
-    public static int OverlapOf(int servers) => servers - MajorityOf(servers) + 1;
+    /// <summary>Returns how many servers it takes to include at least one server of every quorum.</summary>
+    public static int OverlapOf(int servers) => servers - QuorumOf(servers) + 1;
 }

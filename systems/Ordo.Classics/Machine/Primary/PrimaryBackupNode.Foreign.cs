@@ -4,8 +4,8 @@ namespace Ordo.Classics.Machine.Primary;
 
 /// <content>
 /// Mixed clusters. A foreign server has only the published methods: it knows no views, stores nothing, and always
-/// forwards to server 1. Only server 1 may therefore count it in a majority, and no other server that knows of it takes
-/// over. The majority of any other primary consists of Ordo servers, so majorities still overlap in an Ordo server.
+/// forwards to server 1. Only server 1 may therefore count it in a quorum, and no other server that knows of it takes
+/// over. The quorum of any other primary consists of Ordo servers, so quorums still overlap in an Ordo server.
 /// </content>
 internal sealed partial class PrimaryBackupNode
 {

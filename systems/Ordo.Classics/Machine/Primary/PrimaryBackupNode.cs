@@ -15,11 +15,11 @@ namespace Ordo.Classics.Machine.Primary;
 /// </para>
 /// <list type="number">
 /// <item>Each view belongs to one server, which starts it at most once.</item>
-/// <item>An ID reaches a client only after a majority has stored it durably under the primary's view.</item>
-/// <item>A new primary continues above the values of a majority that has promised to reject older views.</item>
+/// <item>An ID reaches a client only after a quorum has stored it durably under the primary's view.</item>
+/// <item>A new primary continues above the values of a quorum that has promised to reject older views.</item>
 /// </list>
 /// <para>
-/// Any two majorities share a server. That server either stored an ID before it promised, so the new primary learns of
+/// Any two quorums share a server. That server either stored an ID before it promised, so the new primary learns of
 /// the ID, or it promised first, so the old primary cannot commit the ID. No log is needed, because the state is one
 /// number that only grows. The price is that an ID is skipped if its broadcast is interrupted.
 /// </para>
@@ -111,7 +111,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
                 OnStatus(sender, status, now, effects);
                 break;
             case var _ when !_hasState:
-                // This server may have lost promises and values, so it must not be counted in any majority.
+                // This server may have lost promises and values, so it must not be counted in any quorum.
                 break;
             case InsertIntoQueue insert when insert.View == _view:
                 Enqueue(sender, insert.Request, now, effects);
@@ -148,7 +148,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     public void Tick(Instant now, Effects<Message> effects)
     {
         NextTick = now + NodeSettings.TickInterval;
-        _clients.Expire(now, "Check that the primary and a majority of the servers are running.", effects);
+        _clients.Expire(now, "Check that the primary and a quorum of the servers are running.", effects);
         var hasTimedOut = now - _since >= settings.FailureTimeout;
         switch (_role)
         {
@@ -334,9 +334,9 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
             broadcast.StoredBy.Add(update.Requester); // It answers its client as soon as it gets the update.
         }
 
-        if (broadcast.StoredBy.Count < settings.Majority)
+        if (broadcast.StoredBy.Count < settings.Quorum)
         {
-            // The requesting server is needed for the majority. It gets the update now, but must not answer yet. If it
+            // The requesting server is needed for the quorum. It gets the update now, but must not answer yet. If it
             // counted itself, it could rely on a copy that the primary has lost with its disk in the meantime.
             if (update.Requester != Self && !broadcast.IncludesRequester)
             {
@@ -389,7 +389,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         }
     }
 
-    // Failover, step 1: a server without a primary probes the others. It starts a view only if a majority has no
+    // Failover, step 1: a server without a primary probes the others. It starts a view only if a quorum has no
     // primary either. A server that restarts or is cut off therefore does not depose a working primary.
 
     private void LookForPrimary(Instant now, Effects<Message> effects)
@@ -433,7 +433,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         }
 
         var withoutPrimary = 1 + _statuses.Values.Count(status => status is { HasState: true, HasPrimary: false });
-        if (_role == Role.Searching && withoutPrimary >= settings.Majority && IsNextInLine(now))
+        if (_role == Role.Searching && withoutPrimary >= settings.Quorum && IsNextInLine(now))
         {
             StartView(now, effects);
         }
@@ -450,12 +450,12 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         // While the cluster starts, a server that refuses connections is probably just slower.
         var lowerServersAreDown = _isReady && Enumerable.Range(1, Self - 1).All(_down.Contains);
 
-        // A live server may be unable to reach a majority. The others then take their turns, one after another.
+        // A live server may be unable to reach a quorum. The others then take their turns, one after another.
         var turn = settings.FailureTimeout + ((Self - 2) * NodeSettings.TickInterval);
         return lowerServersAreDown || now - _since >= turn;
     }
 
-    // Failover, step 2: the candidate collects promises and values from a majority.
+    // Failover, step 2: the candidate collects promises and values from a quorum.
 
     private void StartView(Instant now, Effects<Message> effects)
     {
@@ -491,7 +491,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
         _down.Remove(sender);
         _promises.Add(sender);
         RaiseLastId(promise.LastId, effects);
-        if (_promises.Count < settings.Majority)
+        if (_promises.Count < settings.Quorum)
         {
             return;
         }
@@ -522,7 +522,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
 
     /// <summary>Copies the highest view and value of all other servers, or initializes a new cluster.</summary>
     /// <remarks>
-    /// A majority of responses would not be enough. This server may have promised a view that only its candidate knows
+    /// A quorum of responses would not be enough. This server may have promised a view that only its candidate knows
     /// of, and that candidate may still count the promise. Every view is stored by its owner before it is announced,
     /// and every value by its primary, so the responses of all servers cover whatever this server has lost.
     /// </remarks>

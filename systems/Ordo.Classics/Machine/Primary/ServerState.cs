@@ -11,7 +11,7 @@ internal enum Protocol
 
 /// <summary>Everything that a server stores. It is one record, which replaces the previous one.</summary>
 /// <param name="Protocol">The protocol that the server runs.</param>
-/// <param name="Servers">The number of configured servers, which determines what a majority is.</param>
+/// <param name="Servers">The number of configured servers, which determines what a quorum is.</param>
 /// <param name="View">The highest view that the server has joined. Under multicast, it is the epoch's number.</param>
 /// <param name="LastId">The highest ID that the server has stored. It never decreases.</param>
 internal sealed record ServerState(Protocol Protocol, int Servers, long View, long LastId)
