@@ -1,7 +1,6 @@
 using Ordo.Classics.Machine;
 using Ordo.Classics.Machine.Primary;
 using Ordo.Classics.Simulator;
-using Ordo.Machine;
 
 namespace Ordo.Classics.Tests.Primary;
 
@@ -29,10 +28,10 @@ public sealed class PrimarySimulationTests
     /// <summary>This is the original's defect: all waiting clients get the server's current value.</summary>
     [Fact]
     public void Answering_with_the_current_value_is_caught() =>
-        AssertCaught(PrimaryCheckers.UniqueIds, Protocol.Primary, node => new BuggyNode(node)
+        AssertCaught(PrimaryCheckers.UniqueIds, Protocol.Primary, node => new BuggyNode<Message>(node)
         {
             Rewrite = (message, step) =>
-                message is IdIssued ? step.Messages.Last(sent => sent.Message is IdIssued).Message : message,
+                [message is IdIssued ? step.Messages.Last(sent => sent.Message is IdIssued).Message : message],
         });
 
     [Fact]
@@ -40,7 +39,10 @@ public sealed class PrimarySimulationTests
         AssertCaught(PrimaryCheckers.RealTimeOrder, Protocol.Primary, node =>
         {
             var prefetched = new Queue<Message>([new Unavailable("No ID has been prefetched yet.")]);
-            return new BuggyNode(node) { Rewrite = (message, _) => message is IdIssued ? Swap(message) : message };
+            return new BuggyNode<Message>(node)
+            {
+                Rewrite = (message, _) => [message is IdIssued ? Swap(message) : message],
+            };
 
             Message Swap(Message response)
             {
@@ -57,33 +59,33 @@ public sealed class PrimarySimulationTests
 
     [Fact]
     public void Multicasting_with_a_different_timestamp_is_caught() =>
-        AssertCaught(PrimaryCheckers.SameOrder, Protocol.Multicast, node => new BuggyNode(node)
+        AssertCaught(PrimaryCheckers.SameOrder, Protocol.Multicast, node => new BuggyNode<Message>(node)
         {
-            Rewrite = (message, _) => message is MulticastRequest sent ? sent with { Time = sent.Time + 5 } : message,
+            Rewrite = (message, _) => [message is MulticastRequest sent ? sent with { Time = sent.Time + 5 } : message],
         });
 
     [Theory]
     [InlineData(nameof(Protocol.Primary))]
     [InlineData(nameof(Protocol.Multicast))]
     public void Acknowledging_without_storing_is_caught(string protocol) =>
-        AssertCaught(PrimaryCheckers.Durability, Enum.Parse<Protocol>(protocol), node => new BuggyNode(node)
+        AssertCaught(PrimaryCheckers.Durability, Enum.Parse<Protocol>(protocol), node => new BuggyNode<Message>(node)
         {
             DropsRecords = true,
         });
 
     [Fact]
     public void Committing_under_the_view_of_another_primary_is_caught() =>
-        AssertCaught(PrimaryCheckers.OnePrimaryPerView, Protocol.Primary, node => new BuggyNode(node)
+        AssertCaught(PrimaryCheckers.OnePrimaryPerView, Protocol.Primary, node => new BuggyNode<Message>(node)
         {
             Rewrite = (message, _) =>
-                message is UpdateId { IsCommitted: true } update ? update with { View = 1 } : message,
+                [message is UpdateId { IsCommitted: true } update ? update with { View = 1 } : message],
         });
 
     [Fact]
     public void Never_promising_a_later_view_is_caught() =>
-        AssertCaught(PrimaryCheckers.Progress, Protocol.Primary, node => new BuggyNode(node)
+        AssertCaught(PrimaryCheckers.Progress, Protocol.Primary, node => new BuggyNode<Message>(node)
         {
-            Rewrite = (message, _) => message is Promise promise ? promise with { View = 1 } : message,
+            Rewrite = (message, _) => [message is Promise promise ? promise with { View = 1 } : message],
         });
 
     private static void RunSeeds(Protocol protocol) =>
@@ -103,45 +105,5 @@ public sealed class PrimarySimulationTests
             .Select(seed => Record.Exception(new PrimaryScenario((ulong)seed, protocol, injectBug: createNode).Run))
             .OfType<InvariantViolationException>();
         Assert.Contains(violations, violation => violation.Invariant == invariant);
-    }
-
-    /// <summary>Changes the effects of a correct node.</summary>
-    private sealed class BuggyNode(INode<Message> node) : INode<Message>
-    {
-        public Func<Message, Effects<Message>, Message> Rewrite { get; init; } = (message, _) => message;
-
-        public bool DropsRecords { get; init; }
-
-        public Instant NextTick => node.NextTick;
-
-        public void Start(Instant now, Effects<Message> effects) => Step(effects, step => node.Start(now, step));
-
-        public void Receive(Address from, Message message, Instant now, Effects<Message> effects) =>
-            Step(effects, step => node.Receive(from, message, now, step));
-
-        public void OnDisconnected(Address peer, Instant now, Effects<Message> effects) =>
-            Step(effects, step => node.OnDisconnected(peer, now, step));
-
-        public void Tick(Instant now, Effects<Message> effects) => Step(effects, step => node.Tick(now, step));
-
-        private void Step(Effects<Message> effects, Action<Effects<Message>> input)
-        {
-            var step = new Effects<Message>();
-            input(step);
-            if (step.ReplacesRecords && !DropsRecords)
-            {
-                effects.PersistSnapshot(step.Records);
-            }
-
-            foreach (var line in step.Lines)
-            {
-                effects.Print(line);
-            }
-
-            foreach (var (to, message) in step.Messages)
-            {
-                effects.Send(to, Rewrite(message, step));
-            }
-        }
     }
 }

@@ -1,0 +1,69 @@
+using Ordo.Classics.Machine;
+using Ordo.Machine;
+
+namespace Ordo.Classics.Tests;
+
+/// <summary>Injects a bug into a correct node from outside, so that a test can show that a checker catches it.</summary>
+internal sealed class BuggyNode<TMessage>(INode<TMessage> node) : INode<TMessage>
+{
+    /// <summary>Returns what is sent instead of a message. It also gets all original effects of the same step.</summary>
+    public Func<TMessage, Effects<TMessage>, TMessage[]> Rewrite { get; init; } = (message, _) => [message];
+
+    /// <summary>Adds effects after the node has handled a message. These effects are not rewritten.</summary>
+    public Action<Address, TMessage, Effects<TMessage>>? AfterReceive { get; init; }
+
+    public bool DropsRecords { get; init; }
+
+    public bool IgnoresTimeouts { get; init; }
+
+    public Instant NextTick => IgnoresTimeouts ? Instant.Forever : node.NextTick;
+
+    public void Start(Instant now, Effects<TMessage> effects) => Step(effects, step => node.Start(now, step));
+
+    public void Receive(Address from, TMessage message, Instant now, Effects<TMessage> effects)
+    {
+        Step(effects, step => node.Receive(from, message, now, step));
+        AfterReceive?.Invoke(from, message, effects);
+    }
+
+    public void OnDisconnected(Address peer, Instant now, Effects<TMessage> effects) =>
+        Step(effects, step => node.OnDisconnected(peer, now, step));
+
+    public void Tick(Instant now, Effects<TMessage> effects) => Step(effects, step => node.Tick(now, step));
+
+    private void Step(Effects<TMessage> effects, Action<Effects<TMessage>> input)
+    {
+        var step = new Effects<TMessage>();
+        input(step);
+        if (!DropsRecords)
+        {
+            CopyRecords(step, effects);
+        }
+
+        foreach (var line in step.Lines)
+        {
+            effects.Print(line);
+        }
+
+        foreach (var (to, message) in step.Messages)
+        {
+            foreach (var replacement in Rewrite(message, step))
+            {
+                effects.Send(to, replacement);
+            }
+        }
+    }
+
+    private static void CopyRecords(Effects<TMessage> source, Effects<TMessage> target)
+    {
+        if (source.ReplacesRecords)
+        {
+            target.PersistSnapshot();
+        }
+
+        foreach (var record in source.Records)
+        {
+            target.Persist(record);
+        }
+    }
+}
