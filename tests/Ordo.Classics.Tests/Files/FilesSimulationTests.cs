@@ -1,7 +1,5 @@
-using Ordo.Classics.Machine;
 using Ordo.Classics.Machine.Files;
 using Ordo.Classics.Simulator;
-using Ordo.Machine;
 
 namespace Ordo.Classics.Tests.Files;
 
@@ -66,7 +64,8 @@ public sealed class FilesSimulationTests
         );
 
     private static FilesScenario.NodeFactory Rewriting(Func<Message, Message[]> rewrite) =>
-        (options, records) => new RewritingNode(new FilesNode(options, records), rewrite);
+        (options, records) =>
+            new BuggyNode<Message>(new FilesNode(options, records)) { Rewrite = (message, _) => rewrite(message) };
 
     private static void AssertCaught(string invariant, FilesScenario.NodeFactory createNode)
     {
@@ -86,39 +85,5 @@ public sealed class FilesSimulationTests
         }
 
         Assert.Fail($"None of {MaxSeedsToFindBug} seeds violated the invariant: {invariant}");
-    }
-
-    /// <summary>Replaces each message that a node sends.</summary>
-    private sealed class RewritingNode(FilesNode node, Func<Message, Message[]> rewrite) : INode<Message>
-    {
-        public Instant NextTick => node.NextTick;
-
-        public void Start(Instant now, Effects<Message> effects) => Step(effects, own => node.Start(now, own));
-
-        public void Receive(Address from, Message message, Instant now, Effects<Message> effects) =>
-            Step(effects, own => node.Receive(from, message, now, own));
-
-        public void OnDisconnected(Address peer, Instant now, Effects<Message> effects) =>
-            Step(effects, own => node.OnDisconnected(peer, now, own));
-
-        public void Tick(Instant now, Effects<Message> effects) => Step(effects, own => node.Tick(now, own));
-
-        private void Step(Effects<Message> effects, Action<Effects<Message>> input)
-        {
-            var own = new Effects<Message>();
-            input(own);
-            foreach (var record in own.Records)
-            {
-                effects.Persist(record);
-            }
-
-            foreach (var (to, message) in own.Messages)
-            {
-                foreach (var replacement in rewrite(message))
-                {
-                    effects.Send(to, replacement);
-                }
-            }
-        }
     }
 }
