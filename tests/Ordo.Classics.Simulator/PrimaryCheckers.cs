@@ -11,6 +11,7 @@ internal sealed class PrimaryCheckers(Protocol protocol, int servers)
     public const string SameOrder = "All servers apply updates in the same order";
     public const string Durability = "No acknowledged ID is lost";
     public const string OnePrimaryPerView = "At most one primary commits in a view";
+    public const string NumbersRemain = "Views, epochs, IDs and clocks are not exhausted";
     public const string Progress = "Progress";
 
     private readonly HashSet<long> _ids = [];
@@ -26,6 +27,9 @@ internal sealed class PrimaryCheckers(Protocol protocol, int servers)
 
     /// <summary>The highest ID that a client has received so far.</summary>
     public long HighestId { get; private set; }
+
+    /// <summary>The highest view or epoch that a server has stored so far.</summary>
+    public long HighestView { get; private set; }
 
     public void OnStart(int server) => _starts[server] = _starts.GetValueOrDefault(server) + 1;
 
@@ -47,12 +51,18 @@ internal sealed class PrimaryCheckers(Protocol protocol, int servers)
         if (ServerState.Decode(effects.Records) is { } state)
         {
             _disks[server] = state;
+            HighestView = Math.Max(HighestView, state.View);
             _everStored[server] = Math.Max(_everStored.GetValueOrDefault(server), state.LastId);
         }
 
         CheckOrder(server, effects.Lines);
         foreach (var (_, message) in effects.Messages)
         {
+            if (JumpLimiter.HighestNumberIn(message) >= JumpLimiter.MaxNumber)
+            {
+                throw new InvariantViolationException(NumbersRemain, $"Server {server} sent {message}.");
+            }
+
             if (message is IdIssued issued)
             {
                 CheckStored(issued.Id);

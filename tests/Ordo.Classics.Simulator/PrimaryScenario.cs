@@ -5,14 +5,22 @@ using Ordo.Machine;
 namespace Ordo.Classics.Simulator;
 
 /// <summary>Clients take IDs from the primary-based sequencer, under either of its protocols.</summary>
+/// <remarks>
+/// Some runs include forged messages with high numbers. The absurd ones must have no effect. The others move the cluster
+/// far ahead, so that servers that were down or have lost their disks must catch up through the jump limit.
+/// </remarks>
 internal sealed class PrimaryScenario
 {
+    private const double ForgeryProbability = 0.3;
+    private const int ForgeriesPerRun = 12;
+
     private static readonly int[] ClusterSizes = [1, 2, 3, 3, 3, 3, 4, 5, 5];
     private static readonly TimeSpan FaultDuration = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan RecoveryDuration = TimeSpan.FromSeconds(7);
     private static readonly TimeSpan RequestDuration = TimeSpan.FromSeconds(1);
 
     private readonly SeededRandom _random;
+    private readonly Protocol _protocol;
     private readonly int[] _servers;
     private readonly World<Message> _world;
     private readonly PrimaryCheckers _checkers;
@@ -29,6 +37,7 @@ internal sealed class PrimaryScenario
     )
     {
         _random = new SeededRandom(seed);
+        _protocol = protocol;
         _servers = [.. Enumerable.Range(1, ClusterSizes[_random.Below(ClusterSizes.Length)])];
         _checkers = new PrimaryCheckers(protocol, _servers.Length);
 
@@ -66,6 +75,14 @@ internal sealed class PrimaryScenario
             {
                 var server = _servers[_random.Below(_servers.Length)];
                 _world.After(at + Milliseconds(0, 8), () => Request(server, []));
+            }
+        }
+
+        if (_servers.Length > 1 && _random.Chance(ForgeryProbability))
+        {
+            for (var count = 0; count < ForgeriesPerRun; count++)
+            {
+                _world.After(_random.Between(TimeSpan.Zero, FaultDuration), ForgeMessage);
             }
         }
 
@@ -109,6 +126,23 @@ internal sealed class PrimaryScenario
                 ids.Add(issued.Id);
             }
         });
+    }
+
+    /// <summary>Forges a message that raises numbers. Forged commits and acknowledgments are not tolerated.</summary>
+    private void ForgeMessage()
+    {
+        var number = _random.Chance(0.3) ? JumpLimiter.MaxNumber : _checkers.HighestId + JumpLimiter.MaxJump;
+        var (view, id) = _random.Chance(0.3) ? (number, 0L) : (_checkers.HighestView + 1, number);
+        var sender = (int)((view - 1) % _servers.Length) + 1;
+        var receivers = _servers.Where(server => server != sender).ToList();
+        Message message = _protocol switch
+        {
+            Protocol.Multicast => new Join(new Epoch(view, id), IsResponse: false),
+            _ when id == 0 => new Prepare(view),
+            _ => new UpdateId(view, id, sender, Requests: [], IsCommitted: false),
+        };
+
+        _world.Forge(sender, receivers[_random.Below(receivers.Count)], message);
     }
 
     private TimeSpan Milliseconds(double min, double max) =>

@@ -105,6 +105,17 @@ internal sealed class World<TMessage>(
         });
     }
 
+    /// <summary>Delivers a message that claims to come from another node, which has not sent it.</summary>
+    public void Forge(int sender, int receiver, TMessage message)
+    {
+        var node = _hosts[receiver].Node;
+        WhenRunning(receiver, node, Now, effects =>
+        {
+            trace?.WriteLine($"{Now} {receiver} <- {sender} (forged): {message}");
+            node!.Receive(Address.Node(sender), message, Now, effects);
+        });
+    }
+
     private void Run(TimeSpan duration)
     {
         var end = Now + duration;

@@ -21,7 +21,7 @@ internal sealed class IdServer
     public const string GetIdMethod = "get_id";
 
     /// <summary>Request IDs count up from the incarnation, and must stay below the limit of the protocol.</summary>
-    private const long MaxIncarnation = PeerProtocol.MaxNumber / 2;
+    private const long MaxIncarnation = JumpLimiter.MaxNumber / 2;
 
     private readonly NodeSettings _settings;
     private readonly PrimaryConfig _config;

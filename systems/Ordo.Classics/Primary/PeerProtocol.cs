@@ -13,9 +13,6 @@ internal sealed class PeerProtocol(Protocol protocol, NodeSettings settings)
     /// <summary>An Ordo server rejects a call with this fault code. Any other code reveals a foreign server.</summary>
     public const int RejectedCode = 409;
 
-    /// <summary>No cluster gets this far, and the distance to <see cref="long.MaxValue"/> rules out overflow.</summary>
-    public const long MaxNumber = 3_000_000_000_000_000;
-
     private const string UpdateIdMethod = "update_id";
     private const string InsertIntoQueueMethod = "insert_into_queue";
     private const string MulticallMethod = "system.multicall";
@@ -53,7 +50,7 @@ internal sealed class PeerProtocol(Protocol protocol, NodeSettings settings)
             return ([DecodeOne(call)], null);
         }
 
-        var messages = entries.Select(entry => DecodeOne(ToCall(entry))).ToList();
+        var messages = entries.Select(entry => DecodeOrdoCall(ToCall(entry))).ToList();
         return (messages, messages.Select(_ => new object?[] { null }));
     }
 
@@ -163,16 +160,19 @@ internal sealed class PeerProtocol(Protocol protocol, NodeSettings settings)
     /// <summary>The published methods pass some numbers as strings.</summary>
     private static long Number(object? parameter) =>
         long.TryParse($"{parameter}", NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-        && number <= MaxNumber
+        && number <= JumpLimiter.MaxNumber
             ? number
-            : throw Rejected($"Every parameter must be an integer from 0 to {MaxNumber}.");
+            : throw Rejected($"Every parameter must be an integer from 0 to {JumpLimiter.MaxNumber}.");
 
     private static XmlRpcCall ToCall(object? entry) =>
         entry is Dictionary<string, object?> members
         && members.GetValueOrDefault("methodName") is string method
+        && method.StartsWith(Prefix, StringComparison.Ordinal)
         && members.GetValueOrDefault("params") is List<object?> parameters
             ? new XmlRpcCall(method, parameters)
-            : throw Rejected($"Each entry of {MulticallMethod} needs a methodName and params.");
+            : throw Rejected(
+                $"Each entry of {MulticallMethod} needs params and a methodName that starts with '{Prefix}'."
+            );
 
     private static XmlRpcFaultException Rejected(string reason) => new(reason, RejectedCode);
 }

@@ -87,6 +87,28 @@ public sealed class PrimaryBackupNodeTests
         Assert.IsType<Unavailable>(Assert.Single(Receive(1, new ForeignUpdateId(Id: 1, Requester: 2))).Message);
     }
 
+    [Fact]
+    public void One_stray_update_does_not_make_the_ids_of_a_foreign_primary_look_repeated()
+    {
+        Start(number: 2, servers: 3, new ServerState(Protocol.Primary, Servers: 3, View: 0, LastId: 40));
+        Receive(1, new ForeignServerFound());
+        Receive(1, new ForeignUpdateId(Id: 1_000_000, Requester: 3));
+        _node.Receive(Address.Client(1), new GetId(), _now, _effects);
+        TakeMessages();
+        Assert.Equal([(1, new IdIssued(41))], Receive(1, new ForeignUpdateId(Id: 41, Requester: 2)));
+    }
+
+    [Fact]
+    public void A_backup_that_has_missed_updates_of_a_foreign_primary_catches_up_with_the_second_one()
+    {
+        Start(number: 2, servers: 3, stored: null);
+        Receive(1, new ForeignServerFound());
+        _node.Receive(Address.Client(1), new GetId(), _now, _effects);
+        TakeMessages();
+        Assert.Equal([(1, new ForeignInsertIntoQueue())], Receive(1, new ForeignUpdateId(Id: 500, Requester: 2)));
+        Assert.Equal([(1, new IdIssued(501))], Receive(1, new ForeignUpdateId(Id: 501, Requester: 2)));
+    }
+
     private static IEnumerable<long> Receivers<T>(IEnumerable<(long To, Message Message)> messages) =>
         messages.Where(sent => sent.Message is T).Select(sent => sent.To);
 

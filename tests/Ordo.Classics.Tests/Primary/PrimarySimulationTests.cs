@@ -88,6 +88,17 @@ public sealed class PrimarySimulationTests
             Rewrite = (message, _) => [message is Promise promise ? promise with { View = 1 } : message],
         });
 
+    [Fact]
+    public void Adopting_any_number_is_caught()
+    {
+        AssertCaught(PrimaryCheckers.NumbersRemain, Protocol.Primary, (settings, state) =>
+            new PrimaryBackupNode(settings, state)
+        );
+        AssertCaught(PrimaryCheckers.NumbersRemain, Protocol.Multicast, (settings, state) =>
+            new MulticastNode(settings, state)
+        );
+    }
+
     private static void RunSeeds(Protocol protocol) =>
         Assert.All(Enumerable.Range(1, Seeds), seed => new PrimaryScenario((ulong)seed, protocol).Run());
 

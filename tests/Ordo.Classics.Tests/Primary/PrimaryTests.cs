@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Ordo.Classics.Machine.Primary;
 using Ordo.Classics.Primary;
 using static Ordo.Classics.Tests.Primary.PrimaryCluster;
 
@@ -105,10 +106,12 @@ public sealed class PrimaryTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Our_backups_work_beside_a_foreign_primary()
+    public async Task Our_backups_work_beside_a_foreign_primary_and_ignore_stray_updates()
     {
         var primary = await _cluster.StartForeignServersAsync(1);
         var backups = await _cluster.StartServersAsync([2, 3], LongTimeout);
+        await CallAsync(_cluster.InternalPort(2), "update_id", $"{JumpLimiter.MaxNumber}", "3");
+        await CallAsync(_cluster.InternalPort(2), "update_id", "999", "3");
         Assert.Equal([1, 2, 3, 4, 5, 6], await _cluster.RunPythonClientsAsync(calls: 2, 2, 2, 3));
         await WaitForAsync(primary, "1 insert_into_queue(3)");
         await WaitForAsync(backups[2], "Updated id from 5 to 6 on server 2");
@@ -188,6 +191,26 @@ public sealed class PrimaryTests : IAsyncDisposable
         Assert.Equal([1, 2, 3], await _cluster.RunPythonClientsAsync(calls: 1, 1, 2, 3));
         Assert.Empty(controller.Errors);
         silentClients.ForEach(client => client.Dispose());
+    }
+
+    [Theory]
+    [InlineData("primary")]
+    [InlineData("multicast")]
+    public async Task A_call_with_the_highest_valid_number_has_no_effect(string protocol)
+    {
+        const long Max = JumpLimiter.MaxNumber;
+        XmlRpcCall[] calls =
+            protocol == "primary"
+                ? [new("ordo.prepare", [1, 3, Max]), new("ordo.update_id", [1, 3, 1, Max, 1, 0])]
+                : [new("ordo.join", [1, 3, Max, 1, 0]), new("ordo.join", [1, 3, 1000, Max, 0])];
+        var controller = await _cluster.StartAsync(["--protocol", protocol, .. LongTimeout]);
+        foreach (var (method, parameters) in calls)
+        {
+            await CallAsync(_cluster.InternalPort(2), method, [.. parameters]);
+        }
+
+        await controller.LineAsync(line => line.Contains("Server 2 dropped a message", StringComparison.Ordinal));
+        Assert.Equal([1, 2, 3], await _cluster.RunPythonClientsAsync(calls: 1, 1, 2, 3));
     }
 
     /// <summary>Sends a POST request, or a GET request if there is no body.</summary>

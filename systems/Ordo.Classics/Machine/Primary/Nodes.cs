@@ -3,6 +3,12 @@ namespace Ordo.Classics.Machine.Primary;
 internal static class Nodes
 {
     /// <summary>Creates the state machine of one server.</summary>
-    public static INode<Message> Create(Protocol protocol, NodeSettings settings, ServerState? stored) =>
-        protocol == Protocol.Primary ? new PrimaryBackupNode(settings, stored) : new MulticastNode(settings, stored);
+    public static INode<Message> Create(Protocol protocol, NodeSettings settings, ServerState? stored)
+    {
+        INode<Message> node =
+            protocol == Protocol.Primary
+                ? new PrimaryBackupNode(settings, stored)
+                : new MulticastNode(settings, stored);
+        return new JumpLimiter(node, settings.Number, stored);
+    }
 }

@@ -17,6 +17,9 @@ internal sealed partial class PrimaryBackupNode
     /// <summary>The published request has no ID, so the primary numbers these requests itself.</summary>
     private long _foreignRequests;
 
+    /// <summary>The ID in the latest update of a foreign primary, whether or not it was applied.</summary>
+    private long _previousForeignId;
+
     /// <summary>Tracks which servers are foreign. It returns true if the message needs no further handling.</summary>
     private bool HandleForeignServer(int sender, Message message, Instant now, Effects<Message> effects)
     {
@@ -29,7 +32,7 @@ internal sealed partial class PrimaryBackupNode
                 Enqueue(sender, ++_foreignRequests, now, effects);
                 return true;
             case ForeignUpdateId update when _role == Role.BackupOfForeignPrimary:
-                OnForeignUpdateId(update, effects);
+                OnForeignUpdateId(update, now, effects);
                 return true;
             case UpdateAck when _foreign.Contains(sender):
                 // The host reports each successful update_id as an acknowledgment.
@@ -79,8 +82,25 @@ internal sealed partial class PrimaryBackupNode
     }
 
     /// <summary>The update does not say which request it is for, so the oldest one gets the ID.</summary>
-    private void OnForeignUpdateId(ForeignUpdateId update, Effects<Message> effects)
+    private void OnForeignUpdateId(ForeignUpdateId update, Instant now, Effects<Message> effects)
     {
+        var request = update.Requester == Self ? _clients.All.FirstOrDefault() : null;
+
+        // A foreign primary counts in steps of one and never skips ahead to a backup's value. After one stray update
+        // with a high ID, all real IDs would look like repeats. A jump therefore counts only once the next update
+        // continues from it. If the jump was real, the request that it was for needs another ID.
+        var isUnconfirmedJump = update.Id > _lastId + 1 && update.Id != _previousForeignId + 1;
+        _previousForeignId = update.Id;
+        if (isUnconfirmedJump)
+        {
+            if (request is not null)
+            {
+                Forward(request, now, effects);
+            }
+
+            return;
+        }
+
         // A foreign primary starts from 0 again when it restarts. This server does not pass the repeated IDs on.
         Message response =
             update.Id > _lastId
@@ -90,9 +110,9 @@ internal sealed partial class PrimaryBackupNode
                         + "To accept repeated IDs, delete the data directory of this server."
                 );
         RaiseLastId(update.Id, effects);
-        if (update.Requester == Self && _clients.All.FirstOrDefault() is { } oldest)
+        if (request is not null)
         {
-            _clients.Respond(oldest.Id, response, effects);
+            _clients.Respond(request.Id, response, effects);
         }
     }
 }
