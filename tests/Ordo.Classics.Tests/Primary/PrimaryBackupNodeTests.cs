@@ -78,6 +78,17 @@ public sealed class PrimaryBackupNodeTests
     }
 
     [Fact]
+    public void A_server_of_a_new_cluster_joins_no_view_until_a_status_shows_that_one_has_started()
+    {
+        Start(number: 2, servers: 3, new ServerState(Protocol.Primary, Servers: 3, View: 0, LastId: 0));
+        Assert.Empty(Receive(1, new Prepare(View: 1)));
+
+        // Server 3 need not respond, because this server has its data.
+        Receive(1, new Status(Incarnation, HasState: true, HasPrimary: true, View: 1, LastId: 0));
+        Assert.Equal([(1, new Promise(View: 1, LastId: 0))], Receive(1, new Prepare(View: 1)));
+    }
+
+    [Fact]
     public void A_backup_does_not_pass_on_an_id_that_a_foreign_primary_repeats()
     {
         Start(number: 2, servers: 3, new ServerState(Protocol.Primary, Servers: 3, View: 0, LastId: 40));

@@ -113,6 +113,10 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
             case var _ when !_hasState:
                 // This server may have lost promises and values, so it must not be counted in any quorum.
                 break;
+            case var _ when _role == Role.Recovering:
+                // Only a status may show that the first view has started. If this server joined a forged view, the
+                // servers of a new cluster that are still empty would wait forever for copies of their data.
+                break;
             case InsertIntoQueue insert when insert.View == _view:
                 Enqueue(sender, insert.Request, now, effects);
                 break;
@@ -529,6 +533,14 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerSta
     private void Recover(Instant now, Effects<Message> effects)
     {
         var statuses = _statuses.Values;
+        if (_hasState && statuses.Any(status => status.View > 0))
+        {
+            // This server has lost nothing. It has only missed the start of the first view.
+            _role = Role.Searching;
+            _since = now;
+            return;
+        }
+
         var isNewCluster = statuses.All(status => status.View == 0);
         var survivors = _statuses.Count(peer => peer.Value.HasState && CanRestoreFrom(peer.Key));
         var hasEnoughCopies = isNewCluster || survivors >= NodeSettings.OverlapOf(settings.Servers);
