@@ -10,9 +10,6 @@ internal sealed class DataDirectory(string path)
 {
     private const string ServerPrefix = "server-";
 
-    /// <summary>The earlier version ran an Ordo member in each subdirectory, and a member has this file.</summary>
-    private const string MemberFile = "member";
-
     /// <summary>Opens the journal of a server that is about to run.</summary>
     /// <exception cref="CommandException">The directory cannot be used, or has another configuration.</exception>
     public Journal OpenServer(int number, Protocol protocol, int servers, out ServerState? state)
@@ -97,27 +94,13 @@ internal sealed class DataDirectory(string path)
     private IEnumerable<int> ExistingServers() =>
         Enumerable.Range(1, PrimaryConfig.MaxServers).Where(number => Directory.Exists(PathOf(number)));
 
-    private Journal Open(int number, out ServerState? state)
-    {
-        var directory = PathOf(number);
-        if (File.Exists(Path.Combine(directory, MemberFile)))
-        {
-            throw new CommandException(
-                $"{directory} was written by an earlier version, which kept its IDs in a topic. This version cannot "
-                    + $"read it. To start again from ID 1, delete {path} or choose another directory with --data."
-            );
-        }
-
-        var journal = Journal.Open(directory, out var records);
-        state = ServerState.Decode(records);
-        if (state is null && records.Count > 0)
-        {
-            journal.Dispose();
-            throw new CommandException($"{directory} belongs to another system. Choose another directory with --data.");
-        }
-
-        return journal;
-    }
+    private Journal Open(int number, out ServerState? state) =>
+        NodeDirectory.Open(
+            PathOf(number),
+            $"To start again from ID 1, delete {path} or choose another directory with --data.",
+            (_, records) => ServerState.Decode(records),
+            out state
+        );
 
     private string PathOf(int number) =>
         Path.Combine(path, ServerPrefix + number.ToString(CultureInfo.InvariantCulture));

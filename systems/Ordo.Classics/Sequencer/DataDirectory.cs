@@ -9,6 +9,7 @@ internal sealed class DataDirectory
 {
     private const string SequencerName = "sequencer";
     private const string ServerPrefix = "server-";
+    private const string StartOverAdvice = "Choose an empty directory with --data. IDs start at 1 there.";
 
     private readonly string _path;
 
@@ -25,7 +26,7 @@ internal sealed class DataDirectory
             {
                 throw new CommandException(
                     $"The data directory {path} contains '{name}', so it belongs to another program or to an earlier "
-                        + "version of the sequencer. Choose an empty directory with --data. IDs start at 1 there."
+                        + $"version of the sequencer. {StartOverAdvice}"
                 );
             }
         }
@@ -65,21 +66,6 @@ internal sealed class DataDirectory
         }
     }
 
-    private Journal Open<TNode>(string name, Func<IReadOnlyList<byte[]>, TNode> restore, out TNode node)
-    {
-        var directory = Path.Combine(_path, name);
-        var journal = Journal.Open(directory, out var records);
-        try
-        {
-            node = restore(records);
-            return journal;
-        }
-        catch (FormatException error)
-        {
-            journal.Dispose();
-            throw new CommandException(
-                $"Cannot use {directory}. {error.Message} Choose another directory with --data."
-            );
-        }
-    }
+    private Journal Open<TNode>(string name, Func<IReadOnlyList<byte[]>, TNode> restore, out TNode node) =>
+        NodeDirectory.Open(Path.Combine(_path, name), StartOverAdvice, (_, records) => restore(records), out node);
 }

@@ -55,8 +55,8 @@ public sealed class DataDirectoryTests : IDisposable
     {
         Directory.CreateDirectory(_folder["server-1"]);
         File.WriteAllText(_folder["server-1/member"], "");
-        AssertRejected("earlier version", () => Data.PrepareRun(Protocol.Primary, servers: 3));
-        AssertRejected("earlier version", () => Data.OpenServer(1, Protocol.Primary, servers: 3, out _));
+        AssertRejected("topic-based version", () => Data.PrepareRun(Protocol.Primary, servers: 3));
+        AssertRejected("topic-based version", () => Data.OpenServer(1, Protocol.Primary, servers: 3, out _));
     }
 
     [Fact]

@@ -21,7 +21,8 @@ internal sealed record ServerState(Protocol Protocol, int Servers, long View, lo
     /// <summary>Whether the server has neither joined a view nor seen an ID.</summary>
     public bool IsNew => View == 0 && LastId == 0;
 
-    /// <summary>Returns the latest state, or null if there are no records or another system wrote them.</summary>
+    /// <summary>Returns the latest state, or null if there are no records.</summary>
+    /// <exception cref="FormatException">The records have another format.</exception>
     public static ServerState? Decode(IReadOnlyList<byte[]> records)
     {
         if (records.Count == 0)
@@ -33,7 +34,9 @@ internal sealed record ServerState(Protocol Protocol, int Servers, long View, lo
         var format = reader.Text();
         var protocol = (Protocol)reader.Count((int)Protocol.Multicast);
         var state = new ServerState(protocol, reader.Count(int.MaxValue), reader.Signed(), reader.Signed());
-        return format == Format && reader.IsComplete ? state : null;
+        return format == Format && reader.IsComplete
+            ? state
+            : throw new FormatException($"The records do not have the format {Format}.");
     }
 
     public byte[] Encode()

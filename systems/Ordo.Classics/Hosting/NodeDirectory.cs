@@ -1,0 +1,55 @@
+using Ordo.CommandLine;
+
+namespace Ordo.Classics.Hosting;
+
+/// <summary>Opens the directory of one node, and rejects a directory that another program has written.</summary>
+/// <remarks>A node that mistook such a directory for an empty one would silently start again from nothing.</remarks>
+internal static class NodeDirectory
+{
+    /// <summary>Every Ordo member has this file. The earlier, topic-based systems ran a member in each server.</summary>
+    private const string MemberFile = "member";
+
+    /// <summary>Opens the journal and restores a state from it. If that fails, the journal is closed again.</summary>
+    /// <param name="directory">The node's own directory.</param>
+    /// <param name="upgradeAdvice">What the user should do with a directory of the earlier version.</param>
+    /// <param name="restore">
+    /// Builds the state from the records, and may write to the journal. It throws a <see cref="FormatException"/> if the
+    /// records are those of another system.
+    /// </param>
+    /// <param name="state">The result of <paramref name="restore"/>.</param>
+    /// <exception cref="CommandException">The directory is in use, is damaged, or belongs to something else.</exception>
+    public static Journal Open<TState>(
+        string directory,
+        string upgradeAdvice,
+        Func<Journal, IReadOnlyList<byte[]>, TState> restore,
+        out TState state
+    )
+    {
+        if (File.Exists(Path.Combine(directory, MemberFile)))
+        {
+            throw new CommandException(
+                $"The data directory {directory} belongs to an Ordo member or to the earlier, topic-based version of "
+                    + $"this server. {upgradeAdvice}"
+            );
+        }
+
+        var journal = Journal.Open(directory, out var records);
+        try
+        {
+            state = restore(journal, records);
+            return journal;
+        }
+        catch (FormatException)
+        {
+            journal.Dispose();
+            throw new CommandException(
+                $"The data directory {directory} belongs to another system. Choose another one with --data."
+            );
+        }
+        catch
+        {
+            journal.Dispose();
+            throw;
+        }
+    }
+}
