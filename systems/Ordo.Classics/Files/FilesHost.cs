@@ -87,18 +87,11 @@ internal sealed class FilesHost
     /// </summary>
     private static Journal OpenJournal(string directory, FilesNodeOptions options, out FilesNode node)
     {
-        if (File.Exists(Path.Combine(directory, "member")))
-        {
-            throw new CommandException(
-                $"The data directory {directory} belongs to an Ordo member or to the earlier, "
-                    + "topic-based version of this server. "
-                    + $"Move it away, and pass server_{options.Self}.history as the history file to keep the files."
-            );
-        }
-
         var identity = $"files server {options.Self} of the servers {string.Join(", ", options.Servers)}";
-        var journal = Journal.Open(directory, out var records);
-        try
+        var advice = $"Move it away, and pass server_{options.Self}.history as the history file to keep the files.";
+        return NodeDirectory.Open(directory, advice, Restore, out node);
+
+        FilesNode Restore(Journal journal, IReadOnlyList<byte[]> records)
         {
             if (records.Count == 0)
             {
@@ -106,21 +99,18 @@ internal sealed class FilesHost
             }
             else if (Encoding.UTF8.GetString(records[0]) is var owner && owner != identity)
             {
+                if (!owner.StartsWith("files server ", StringComparison.Ordinal))
+                {
+                    throw new FormatException("The first record does not name a files server.");
+                }
+
                 throw new CommandException(
-                    owner.StartsWith("files server ", StringComparison.Ordinal)
-                        ? $"The data directory {directory} belongs to {owner}, but this is {identity}. "
-                            + "Restore the configuration, or start a new cluster from a history file."
-                        : $"The data directory {directory} belongs to another system. Choose another one with --data."
+                    $"The data directory {directory} belongs to {owner}, but this is {identity}. "
+                        + "Restore the configuration, or start a new cluster from a history file."
                 );
             }
 
-            node = new FilesNode(options, [.. records.Skip(1)]);
-            return journal;
-        }
-        catch
-        {
-            journal.Dispose();
-            throw;
+            return new FilesNode(options, [.. records.Skip(1)]);
         }
     }
 
