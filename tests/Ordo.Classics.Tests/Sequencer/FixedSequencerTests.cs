@@ -77,6 +77,28 @@ public sealed class FixedSequencerTests
     }
 
     [Fact]
+    public void A_server_that_returns_to_the_configuration_gets_only_the_IDs_that_it_missed()
+    {
+        IssueIds(20);
+        Restart(7000);
+        Receive(Client, Request);
+        Receive(A, Acknowledgment(21));
+        Assert.Equal([(B, Broadcast(21))], Restart(7000, 7001));
+    }
+
+    [Fact]
+    public void Only_the_highest_positions_of_former_servers_are_kept()
+    {
+        var positions = Enumerable
+            .Range(1, SequencerNode.MaxFormerServers + 1)
+            .ToDictionary(port => port, port => (long)port);
+        _disk = [new SequencerRecord(LastIssued: 5000, LastAnswered: 5000, positions).ToBytes()];
+        Restart(7000);
+        Receive(Client, Request);
+        Assert.Equal([.. positions.Keys.Skip(1), 7000], SequencerRecord.Read(_disk).Acknowledged.Keys.Order());
+    }
+
+    [Fact]
     public void A_server_that_returns_with_its_position_gets_only_a_probe_and_what_it_missed()
     {
         IssueIds(20);

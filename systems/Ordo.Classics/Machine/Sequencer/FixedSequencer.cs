@@ -17,7 +17,16 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     /// <summary>How long a server may be silent before clients stop waiting for it.</summary>
     public static readonly TimeSpan AcknowledgmentTimeout = TimeSpan.FromSeconds(1);
 
+    /// <summary>How many positions of servers outside the configuration are kept. The highest ones remain.</summary>
+    public const int MaxFormerServers = 1000;
+
     private readonly Dictionary<long, ServerProgress> _servers;
+
+    /// <summary>
+    /// The positions of servers that are no longer configured, by port. Without its position, a server that returns
+    /// would get all IDs again.
+    /// </summary>
+    private readonly Dictionary<int, long> _formerServers;
 
     /// <summary>The clients that await a response, ordered by ID. The host limits their number.</summary>
     private readonly Queue<(Address Client, long Id)> _waiting = [];
@@ -37,6 +46,11 @@ internal sealed class SequencerNode : INode<SequencerMessage>
             port => (long)port,
             port => new ServerProgress(port, saved.Acknowledged.GetValueOrDefault(port))
         );
+        _formerServers = saved
+            .Acknowledged.Where(server => !_servers.ContainsKey(server.Key))
+            .OrderByDescending(server => server.Value)
+            .Take(MaxFormerServers)
+            .ToDictionary();
     }
 
     /// <summary>Whether no ID has been issued yet.</summary>
@@ -163,7 +177,12 @@ internal sealed class SequencerNode : INode<SequencerMessage>
 
     private void Persist(Effects<SequencerMessage> effects)
     {
-        var acknowledged = _servers.Values.ToDictionary(server => server.Port, server => server.Acknowledged);
+        var acknowledged = new Dictionary<int, long>(_formerServers);
+        foreach (var server in _servers.Values)
+        {
+            acknowledged[server.Port] = server.Acknowledged;
+        }
+
         effects.PersistSnapshot(new SequencerRecord(_lastIssued, _lastAnswered, acknowledged).ToBytes());
     }
 }
