@@ -32,40 +32,111 @@ internal sealed class DataDirectory
         }
     }
 
-    /// <summary>Opens the sequencer's journal and restores the sequencer from it.</summary>
-    /// <exception cref="CommandException">The journal is in use or damaged.</exception>
-    public Journal OpenSequencer(IEnumerable<int> ports, out SequencerNode node) =>
-        Open(SequencerName, records => new SequencerNode(ports, records), out node);
+    private string SequencerPath => Path.Combine(_path, SequencerName);
+
+    /// <summary>Opens the sequencer's journal and restores the sequencer, so that it repeats no known ID.</summary>
+    /// <remarks>
+    /// The counter may be lost, or it may be an older copy. The journals of the sequencer's own servers reveal both.
+    /// External servers cannot be asked: the only message is an ID, which a server may deliver, and its acknowledgment
+    /// is the same for a new ID and for a duplicate. With external servers, only the user can therefore say whether a
+    /// missing counter means a first start.
+    /// </remarks>
+    /// <param name="ports">The ports of the configured servers.</param>
+    /// <param name="hasExternalServers">Whether the servers run on their own, so that their journals are unknown.</param>
+    /// <param name="continueAfter">The last ID that was issued according to the user, or null.</param>
+    /// <param name="node">The restored sequencer.</param>
+    /// <exception cref="CommandException">A journal cannot be used, or the last ID is unknown.</exception>
+    public Journal OpenSequencer(
+        IEnumerable<int> ports,
+        bool hasExternalServers,
+        long? continueAfter,
+        out SequencerNode node
+    )
+    {
+        return NodeDirectory.Open(SequencerPath, StartOverAdvice, Restore, out node);
+
+        SequencerNode Restore(Journal journal, IReadOnlyList<byte[]> records)
+        {
+            var saved = SequencerRecord.Read(records);
+            var isCounterUnknown = records.Count == 0 && continueAfter is null;
+            if (isCounterUnknown && hasExternalServers)
+            {
+                throw new CommandException(
+                    $"{SequencerPath} has no counter, and external servers cannot report their last ID. On the first "
+                        + "start, pass --continue-after 0. If the counter is lost, pass the last ID that was issued."
+                );
+            }
+
+            if (continueAfter is { } lastId)
+            {
+                saved = ContinueAfter(lastId, saved, ports);
+            }
+
+            if (!hasExternalServers)
+            {
+                saved = ContinueAfterOwnServers(saved, isCounterUnknown);
+            }
+
+            // Even a counter of 0 is stored before any server runs. Anyone can make a server deliver ID 1, and the next
+            // start must not mistake that for a lost counter.
+            var record = saved.ToBytes();
+            journal.Write([record], replacesRecords: true);
+            return new SequencerNode(ports, [record]);
+        }
+    }
 
     /// <summary>Opens a server's journal and restores the server from it.</summary>
     /// <exception cref="CommandException">The journal is in use or damaged.</exception>
     public Journal OpenServer(int port, out ServerNode node) =>
-        Open(ServerPrefix + port, records => new ServerNode(records), out node);
+        OpenServer(Path.Combine(_path, ServerPrefix + port), out node);
 
-    /// <summary>Makes sure that the sequencer issues no ID that a server in this directory has delivered.</summary>
-    /// <remarks>
-    /// The sequencer's journal may be an older copy. Servers that are no longer configured are checked too.
-    /// </remarks>
-    /// <exception cref="CommandException">The sequencer's journal is lost, or a server's journal is in use.</exception>
-    public void ContinueAboveServers(SequencerNode sequencer)
+    private static Journal OpenServer(string directory, out ServerNode node) =>
+        NodeDirectory.Open(directory, StartOverAdvice, (_, records) => new ServerNode(records), out node);
+
+    private static SequencerRecord ContinueAfter(long lastId, SequencerRecord saved, IEnumerable<int> ports)
+    {
+        // An option that stayed in a start script would hide the next loss of the counter, so it is not ignored.
+        if (lastId < saved.LastIssued)
+        {
+            throw new CommandException(
+                $"--continue-after is {lastId}, but the counter is already at {saved.LastIssued}. Remove the option."
+            );
+        }
+
+        if (lastId == saved.LastIssued)
+        {
+            return saved;
+        }
+
+        // The servers are assumed to have this ID, which spares them duplicates. One that lacks it gets all IDs again.
+        var acknowledged = saved.Acknowledged.ToDictionary();
+        foreach (var port in ports)
+        {
+            acknowledged[port] = lastId;
+        }
+
+        return new SequencerRecord(LastIssued: lastId, LastAnswered: lastId, acknowledged);
+    }
+
+    /// <summary>Raises the counter to the last ID of any server in this directory, whether configured or not.</summary>
+    private SequencerRecord ContinueAfterOwnServers(SequencerRecord saved, bool isCounterUnknown)
     {
         foreach (var directory in Directory.GetDirectories(_path, ServerPrefix + "*").Order(StringComparer.Ordinal))
         {
-            var name = Path.GetFileName(directory);
-            using var journal = Open(name, records => new ServerNode(records), out var server);
-            if (sequencer.IsNew && server.Delivered > 0)
+            using var journal = OpenServer(directory, out var server);
+            if (isCounterUnknown && server.Delivered > 0)
             {
+                var port = Path.GetFileName(directory)[ServerPrefix.Length..];
                 throw new CommandException(
-                    $"Server {name[ServerPrefix.Length..]} has delivered ID {server.Delivered}, but the sequencer has "
-                        + $"no record of it and would issue it again. Restore {Path.Combine(_path, SequencerName)}, "
-                        + "or choose an empty directory with --data."
+                    $"Server {port} has delivered ID {server.Delivered}, but the sequencer has no record of it and "
+                        + $"would issue it again. Restore {SequencerPath}, or pass the last ID that was issued with "
+                        + "--continue-after."
                 );
             }
 
-            sequencer.ContinueAbove(server.Delivered);
+            saved = saved with { LastIssued = Math.Max(saved.LastIssued, server.Delivered) };
         }
-    }
 
-    private Journal Open<TNode>(string name, Func<IReadOnlyList<byte[]>, TNode> restore, out TNode node) =>
-        NodeDirectory.Open(Path.Combine(_path, name), StartOverAdvice, (_, records) => restore(records), out node);
+        return saved;
+    }
 }

@@ -14,6 +14,9 @@ internal static class SequencerCommand
     /// <summary>Each ID produces three lines per server, so the console can fall far behind.</summary>
     private const int MaxWaitingLines = 100_000;
 
+    /// <summary>The highest value of <c>--continue-after</c>. It leaves more IDs than can ever be issued.</summary>
+    private const long MaxContinueAfter = 1_000_000_000_000_000_000;
+
     private enum ServerPlacement
     {
         InThisProcess,
@@ -45,6 +48,13 @@ internal static class SequencerCommand
         {
             Description = "Start no servers. Broadcast to servers that you start yourself, such as the original ones.",
         };
+        var continueAfter = VerbOptions.Number(
+            "--continue-after",
+            "The last ID that was issued. Pass it once if the counter is lost or outdated, and pass 0 on the first "
+                + "start with --external-servers.",
+            0,
+            MaxContinueAfter
+        );
         var verb = new Verb(
             "sequencer",
             "Issues the IDs 1, 2, 3, ... over TCP. A client gets its ID once every live server has delivered it.",
@@ -58,6 +68,7 @@ internal static class SequencerCommand
             dataPath,
             processes,
             external,
+            continueAfter,
             CreateServer(),
             CreateClient(),
         };
@@ -79,7 +90,14 @@ internal static class SequencerCommand
                     : SequencerConfig.Default;
                 config = (config with { Servers = (int)(parsed.GetValue(servers) ?? config.Servers) }).Check();
                 await using var printer = CreatePrinter();
-                await RunAsync(config, parsed.GetRequiredValue(dataPath), placement, printer.Print, stop);
+                await RunAsync(
+                    config,
+                    parsed.GetRequiredValue(dataPath),
+                    placement,
+                    parsed.GetValue(continueAfter),
+                    printer.Print,
+                    stop
+                );
             }
         );
         return verb;
@@ -89,17 +107,14 @@ internal static class SequencerCommand
         SequencerConfig config,
         string dataPath,
         ServerPlacement placement,
+        long? continueAfter,
         Action<string> print,
         CancellationToken stop
     )
     {
         var data = new DataDirectory(dataPath);
-        using var journal = data.OpenSequencer(config.ServerPorts, out var node);
-        if (placement != ServerPlacement.External)
-        {
-            data.ContinueAboveServers(node);
-        }
-
+        var hasExternalServers = placement == ServerPlacement.External;
+        using var journal = data.OpenSequencer(config.ServerPorts, hasExternalServers, continueAfter, out var node);
         using var clients = new Listener(config.Address, SequencerHost.MaxClients);
         var sequencer = new SequencerHost(node, journal, config.ServerAddresses, print);
         await (

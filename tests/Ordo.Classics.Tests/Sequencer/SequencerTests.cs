@@ -17,6 +17,8 @@ public sealed partial class SequencerTests : IDisposable
     private const string Prompt = "Type 'get' to trigger get_id() or 'quit' to exit: ";
     private const int ConfiguredServers = 48;
 
+    private static readonly string[] FirstExternalStart = ["--external-servers", "--continue-after", "0"];
+
     private readonly TemporaryFolder _folder = new();
     private readonly int _port = FreePorts.Range(1 + ConfiguredServers);
 
@@ -102,7 +104,7 @@ public sealed partial class SequencerTests : IDisposable
     [Fact]
     public async Task A_restarted_sequencer_sends_the_IDs_that_a_server_missed()
     {
-        await using (await StartAsync(servers: 1, "--external-servers"))
+        await using (await StartAsync(servers: 1, FirstExternalStart))
         {
             Assert.Equal([1, 2, 3], await GetIdsAsync(3));
         }
@@ -117,7 +119,7 @@ public sealed partial class SequencerTests : IDisposable
     {
         await using var first = await StartForeignServerAsync(server: 0, "original");
         await using var second = await StartForeignServerAsync(server: 1, "original");
-        await using var sequencer = await StartAsync(servers: 2, "--external-servers");
+        await using var sequencer = await StartAsync(servers: 2, FirstExternalStart);
         Assert.Equal(Enumerable.Range(1, 300), (await GetIdsAsync(300, atOnce: 50)).Order());
 
         var expected = Enumerable.Range(1, 300).SelectMany(id => (string[])[$"received b'{id}'", $"delivered {id}"]);
@@ -134,7 +136,7 @@ public sealed partial class SequencerTests : IDisposable
     public async Task A_foreign_server_that_returns_empty_gets_all_IDs_again(string mode)
     {
         await using var before = await StartForeignServerAsync(server: 0, mode);
-        await using var sequencer = await StartAsync(servers: 1, "--external-servers");
+        await using var sequencer = await StartAsync(servers: 1, FirstExternalStart);
         await GetIdsAsync(25);
         await AcknowledgedAsync(sequencer, server: 0, 25);
         await before.KillAsync();
@@ -150,7 +152,7 @@ public sealed partial class SequencerTests : IDisposable
     public async Task A_server_whose_data_was_deleted_gets_all_IDs_again()
     {
         await using var before = await StartServerAsync(server: 0, "--data", "before");
-        await using var sequencer = await StartAsync(servers: 1, "--external-servers");
+        await using var sequencer = await StartAsync(servers: 1, FirstExternalStart);
         await GetIdsAsync(25);
         await before.KillAsync();
         await GetIdsAsync(1);
@@ -284,6 +286,25 @@ public sealed partial class SequencerTests : IDisposable
         // The same applies to a server that is no longer configured.
         Directory.Move(_folder[$"ordo-data/sequencer/server-{PortOf(0)}"], _folder["ordo-data/sequencer/server-1"]);
         (await RunAsync()).SaysOnly(1, "Server 1 has delivered ID 1");
+    }
+
+    [Fact]
+    public async Task With_external_servers_a_lost_counter_stops_the_start_until_the_last_ID_is_given()
+    {
+        await using var server = await StartForeignServerAsync(server: 0, "original");
+        await using (var sequencer = await StartAsync(servers: 1, FirstExternalStart))
+        {
+            Assert.Equal([1, 2, 3], await GetIdsAsync(3));
+            await AssertDeliversAsync(server, 3);
+        }
+
+        Directory.Delete(_folder["ordo-data"], recursive: true);
+        (await RunAsync("--external-servers")).SaysOnly(1, "has no counter", "--continue-after");
+
+        // A duplicate would block the original server.
+        await using var restarted = await StartAsync(servers: 1, "--external-servers", "--continue-after", "3");
+        Assert.Equal([4], await GetIdsAsync(1));
+        await AssertDeliversAsync(server, 4);
     }
 
     [Fact]

@@ -53,14 +53,8 @@ internal sealed class SequencerNode : INode<SequencerMessage>
             .ToDictionary();
     }
 
-    /// <summary>Whether no ID has been issued yet.</summary>
-    public bool IsNew => _lastIssued == 0;
-
     public Instant NextTick =>
         _servers.Values.Aggregate(Instant.Forever, (due, server) => Instant.Min(due, DueAt(server)));
-
-    /// <summary>Treats all IDs up to this one as issued. Call it before <see cref="Start"/>.</summary>
-    public void ContinueAbove(long id) => _lastIssued = Math.Max(_lastIssued, id);
 
     /// <summary>Sends the IDs again that were issued before a crash and have not been acknowledged.</summary>
     public void Start(Instant now, Effects<SequencerMessage> effects)

@@ -1,0 +1,65 @@
+using Ordo.Classics.Hosting;
+using Ordo.Classics.Machine.Sequencer;
+using Ordo.Classics.Sequencer;
+using Ordo.CommandLine;
+
+namespace Ordo.Classics.Tests.Sequencer;
+
+/// <summary>From which ID the sequencer continues, given its data directory and its options.</summary>
+public sealed class SequencerDirectoryTests : IDisposable
+{
+    private const int Port = 7000;
+
+    private readonly TemporaryFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public void With_external_servers_only_the_first_start_needs_the_last_ID()
+    {
+        AssertRejected("has no counter", () => Start(hasExternalServers: true));
+        Assert.Equal(0, Start(hasExternalServers: true, continueAfter: 0));
+        Assert.Equal(0, Start(hasExternalServers: true));
+    }
+
+    [Fact]
+    public void The_given_ID_raises_the_counter_but_never_lowers_it()
+    {
+        Assert.Equal(5, Start(hasExternalServers: true, continueAfter: 5));
+        Assert.Equal(9, Start(hasExternalServers: true, continueAfter: 9));
+        AssertRejected("already at 9", () => Start(hasExternalServers: true, continueAfter: 0));
+    }
+
+    [Fact]
+    public void A_given_ID_that_is_too_low_is_raised_to_the_position_of_the_own_servers()
+    {
+        Deliver(7);
+        AssertRejected("has delivered ID 7", () => Start(hasExternalServers: false));
+        Assert.Equal(7, Start(hasExternalServers: false, continueAfter: 3));
+    }
+
+    [Fact]
+    public void A_stray_ID_before_the_first_request_is_not_mistaken_for_a_lost_counter()
+    {
+        Start(hasExternalServers: false);
+        Deliver(1);
+        Assert.Equal(1, Start(hasExternalServers: false));
+    }
+
+    private static void AssertRejected(string reason, Action action) =>
+        Assert.Contains(reason, Assert.Throws<CommandException>(action).Message, StringComparison.Ordinal);
+
+    /// <summary>Opens the directory as the sequencer does, and returns the counter that is then stored.</summary>
+    private long Start(bool hasExternalServers, long? continueAfter = null)
+    {
+        new DataDirectory(_folder.Path).OpenSequencer([Port], hasExternalServers, continueAfter, out _).Dispose();
+        using var journal = Journal.Open(_folder["sequencer"], out var records);
+        return SequencerRecord.Read(records).LastIssued;
+    }
+
+    private void Deliver(long id)
+    {
+        using var journal = new DataDirectory(_folder.Path).OpenServer(Port, out _);
+        journal.Write([new ServerRecord(id).ToBytes()], replacesRecords: true);
+    }
+}
