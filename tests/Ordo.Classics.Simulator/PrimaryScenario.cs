@@ -6,8 +6,8 @@ namespace Ordo.Classics.Simulator;
 
 /// <summary>Clients take IDs from the primary-based sequencer, under either of its protocols.</summary>
 /// <remarks>
-/// Some runs include forged messages with high numbers. The absurd ones must have no effect. The others move the cluster
-/// far ahead, so that servers that were down or have lost their disks must catch up through the jump limit.
+/// Some runs include forged messages with high numbers. The absurd ones must have no effect. The others move
+/// the cluster far ahead, so servers that were down or have lost their disks must catch up through the jump limit.
 /// </remarks>
 internal sealed class PrimaryScenario
 {

@@ -3,10 +3,10 @@ using Ordo.Machine;
 
 namespace Ordo.Classics.Tests;
 
-/// <summary>Injects a bug into a correct node from outside, so that a test can show that a checker catches it.</summary>
+/// <summary>Injects a bug into a correct node from outside, to show that a checker catches it.</summary>
 internal sealed class BuggyNode<TMessage>(INode<TMessage> node) : INode<TMessage>
 {
-    /// <summary>Returns what is sent instead of a message. It also gets all original effects of the same step.</summary>
+    /// <summary>Returns what is sent instead of a message. It also gets the original effects of the step.</summary>
     public Func<TMessage, Effects<TMessage>, TMessage[]> Rewrite { get; init; } = (message, _) => [message];
 
     /// <summary>Adds effects after the node has handled a message. These effects are not rewritten.</summary>

@@ -6,18 +6,18 @@ namespace Ordo.Classics.Hosting;
 /// <remarks>A node that mistook such a directory for an empty one would silently start again from nothing.</remarks>
 internal static class NodeDirectory
 {
-    /// <summary>Every Ordo member has this file. The earlier, topic-based systems ran a member in each server.</summary>
+    /// <summary>Every Ordo member has this file. Each server of the earlier version ran a member.</summary>
     private const string MemberFile = "member";
 
     /// <summary>Opens the journal and restores a state from it. If that fails, the journal is closed again.</summary>
     /// <param name="directory">The node's own directory.</param>
     /// <param name="upgradeAdvice">What the user should do with a directory of the earlier version.</param>
     /// <param name="restore">
-    /// Builds the state from the records, and may write to the journal. It throws a <see cref="FormatException"/> if the
-    /// records are those of another system.
+    /// Builds the state from the records, and may write to the journal. It throws a <see cref="FormatException"/> if
+    /// the records are those of another system.
     /// </param>
     /// <param name="state">The result of <paramref name="restore"/>.</param>
-    /// <exception cref="CommandException">The directory is in use, is damaged, or belongs to something else.</exception>
+    /// <exception cref="CommandException">The directory is in use or damaged, or belongs to something else.</exception>
     public static Journal Open<TState>(
         string directory,
         string upgradeAdvice,

@@ -42,7 +42,7 @@ internal sealed class DataDirectory
     /// missing counter means a first start.
     /// </remarks>
     /// <param name="ports">The ports of the configured servers.</param>
-    /// <param name="hasExternalServers">Whether the servers run on their own, so that their journals are unknown.</param>
+    /// <param name="hasExternalServers">Whether the servers run on their own, with journals that are unknown.</param>
     /// <param name="continueAfter">The last ID that was issued according to the user, or null.</param>
     /// <param name="node">The restored sequencer.</param>
     /// <exception cref="CommandException">A journal cannot be used, or the last ID is unknown.</exception>

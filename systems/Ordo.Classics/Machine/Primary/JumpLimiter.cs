@@ -6,12 +6,12 @@ namespace Ordo.Classics.Machine.Primary;
 /// <remarks>
 /// <para>
 /// Both protocols adopt any higher number that they receive, and never go back. A single message with the highest valid
-/// number would therefore leave no number for the next view or ID. A fixed distance from the server's own numbers cannot
-/// be the rule either, because a server that was away or has lost its disk may be arbitrarily far behind.
+/// number would therefore leave no number for the next view or ID. A fixed distance from the server's own numbers
+/// cannot be the rule either, because a server that was away or has lost its disk may be arbitrarily far behind.
 /// </para>
 /// <para>
 /// This class drops each message with a number above a limit, and raises the limit by at most <see cref="MaxJump"/> per
-/// tick. Dropping is safe, because both protocols tolerate lost messages. An absurd message changes nothing in the node.
+/// tick. Dropping is safe, because both protocols tolerate lost messages. An absurd message never reaches the node.
 /// Servers that are really far ahead repeat their heartbeats, statuses and invitations, so the limit rises until it
 /// admits them. Even a constant flood needs 25 years to reach <see cref="MaxNumber"/>.
 /// </para>

@@ -17,7 +17,7 @@ internal sealed record NodeSettings(int Number, int Servers, TimeSpan FailureTim
 
     public int Quorum => QuorumOf(Servers);
 
-    /// <summary>Returns the size of a quorum. It is more than half of the servers, so any two quorums overlap.</summary>
+    /// <summary>A quorum is more than half of the servers, so any two quorums overlap.</summary>
     public static int QuorumOf(int servers) => (servers / 2) + 1;
 
     /// <summary>Returns how many servers it takes to include at least one server of every quorum.</summary>
