@@ -19,7 +19,7 @@ public sealed class PrimaryBackupNodeTests
         var view = StartPrimary(servers: 5);
         Assert.Equal([3, 4, 5], Receivers<UpdateId>(Receive(2, new InsertIntoQueue(view, Request: 7))));
         Assert.Empty(Receive(3, new UpdateAck(view, Id: 1, LastId: 1)));
-        Assert.Empty(Receive(4, new UpdateAck(view, Id: 1, LastId: 1))); // This is a majority, but server 5 is live.
+        Assert.Empty(Receive(4, new UpdateAck(view, Id: 1, LastId: 1))); // This is a quorum, but server 5 is live.
         Assert.DoesNotContain(Tick(NodeSettings.TickInterval), sent => sent is (2, UpdateId { Id: 1 }));
         Assert.Contains(Receive(5, new UpdateAck(view, Id: 1, LastId: 1)), sent =>
             sent is (2, UpdateId { Id: 1, Requests: [7], IsCommitted: true })
@@ -27,7 +27,7 @@ public sealed class PrimaryBackupNodeTests
     }
 
     [Fact]
-    public void A_silent_backup_is_skipped_and_the_requesting_server_completes_the_majority()
+    public void A_silent_backup_is_skipped_and_the_requesting_server_completes_the_quorum()
     {
         var view = StartPrimary(servers: 3);
         Receive(2, new InsertIntoQueue(view, Request: 7));
@@ -40,7 +40,7 @@ public sealed class PrimaryBackupNodeTests
     }
 
     [Fact]
-    public void A_primary_without_a_majority_issues_no_id()
+    public void A_primary_without_a_quorum_issues_no_id()
     {
         StartPrimary(servers: 3);
         _node.OnDisconnected(Address.Node(2), _now, _effects);
@@ -51,7 +51,7 @@ public sealed class PrimaryBackupNodeTests
     }
 
     [Fact]
-    public void A_server_with_an_empty_directory_joins_no_majority_until_all_others_have_responded()
+    public void A_server_with_an_empty_directory_joins_no_quorum_until_all_others_have_responded()
     {
         Start(number: 5, servers: 5, stored: null);
         foreach (var server in (int[])[1, 2, 3])
@@ -78,6 +78,17 @@ public sealed class PrimaryBackupNodeTests
     }
 
     [Fact]
+    public void A_server_of_a_new_cluster_joins_no_view_until_a_status_shows_that_one_has_started()
+    {
+        Start(number: 2, servers: 3, new ServerState(Protocol.Primary, Servers: 3, View: 0, LastId: 0));
+        Assert.Empty(Receive(1, new Prepare(View: 1)));
+
+        // Server 3 need not respond, because this server has its data.
+        Receive(1, new Status(Incarnation, HasState: true, HasPrimary: true, View: 1, LastId: 0));
+        Assert.Equal([(1, new Promise(View: 1, LastId: 0))], Receive(1, new Prepare(View: 1)));
+    }
+
+    [Fact]
     public void A_backup_does_not_pass_on_an_id_that_a_foreign_primary_repeats()
     {
         Start(number: 2, servers: 3, new ServerState(Protocol.Primary, Servers: 3, View: 0, LastId: 40));
@@ -85,6 +96,28 @@ public sealed class PrimaryBackupNodeTests
         _node.Receive(Address.Client(1), new GetId(), _now, _effects);
         Assert.IsType<ForeignInsertIntoQueue>(Assert.Single(TakeMessages()).Message);
         Assert.IsType<Unavailable>(Assert.Single(Receive(1, new ForeignUpdateId(Id: 1, Requester: 2))).Message);
+    }
+
+    [Fact]
+    public void One_stray_update_does_not_make_the_ids_of_a_foreign_primary_look_repeated()
+    {
+        Start(number: 2, servers: 3, new ServerState(Protocol.Primary, Servers: 3, View: 0, LastId: 40));
+        Receive(1, new ForeignServerFound());
+        Receive(1, new ForeignUpdateId(Id: 1_000_000, Requester: 3));
+        _node.Receive(Address.Client(1), new GetId(), _now, _effects);
+        TakeMessages();
+        Assert.Equal([(1, new IdIssued(41))], Receive(1, new ForeignUpdateId(Id: 41, Requester: 2)));
+    }
+
+    [Fact]
+    public void A_backup_that_has_missed_updates_of_a_foreign_primary_catches_up_with_the_second_one()
+    {
+        Start(number: 2, servers: 3, stored: null);
+        Receive(1, new ForeignServerFound());
+        _node.Receive(Address.Client(1), new GetId(), _now, _effects);
+        TakeMessages();
+        Assert.Equal([(1, new ForeignInsertIntoQueue())], Receive(1, new ForeignUpdateId(Id: 500, Requester: 2)));
+        Assert.Equal([(1, new IdIssued(501))], Receive(1, new ForeignUpdateId(Id: 501, Requester: 2)));
     }
 
     private static IEnumerable<long> Receivers<T>(IEnumerable<(long To, Message Message)> messages) =>

@@ -11,7 +11,7 @@ internal enum Protocol
 
 /// <summary>Everything that a server stores. It is one record, which replaces the previous one.</summary>
 /// <param name="Protocol">The protocol that the server runs.</param>
-/// <param name="Servers">The number of configured servers, which determines what a majority is.</param>
+/// <param name="Servers">The number of configured servers, which determines what a quorum is.</param>
 /// <param name="View">The highest view that the server has joined. Under multicast, it is the epoch's number.</param>
 /// <param name="LastId">The highest ID that the server has stored. It never decreases.</param>
 internal sealed record ServerState(Protocol Protocol, int Servers, long View, long LastId)
@@ -21,7 +21,8 @@ internal sealed record ServerState(Protocol Protocol, int Servers, long View, lo
     /// <summary>Whether the server has neither joined a view nor seen an ID.</summary>
     public bool IsNew => View == 0 && LastId == 0;
 
-    /// <summary>Returns the latest state, or null if there are no records or another system wrote them.</summary>
+    /// <summary>Returns the latest state, or null if there are no records.</summary>
+    /// <exception cref="FormatException">The records have another format.</exception>
     public static ServerState? Decode(IReadOnlyList<byte[]> records)
     {
         if (records.Count == 0)
@@ -33,7 +34,9 @@ internal sealed record ServerState(Protocol Protocol, int Servers, long View, lo
         var format = reader.Text();
         var protocol = (Protocol)reader.Count((int)Protocol.Multicast);
         var state = new ServerState(protocol, reader.Count(int.MaxValue), reader.Signed(), reader.Signed());
-        return format == Format && reader.IsComplete ? state : null;
+        return format == Format && reader.IsComplete
+            ? state
+            : throw new FormatException($"The records do not have the format {Format}.");
     }
 
     public byte[] Encode()
