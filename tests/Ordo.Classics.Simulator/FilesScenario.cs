@@ -59,8 +59,14 @@ internal sealed class FilesScenario
     /// <summary>Creates a server. Tests use it to inject bugs.</summary>
     public delegate INode<Message> NodeFactory(FilesNodeOptions options, IReadOnlyList<byte[]> records);
 
-    public static void Run(ulong seed, TextWriter? trace) =>
-        Run(seed, trace, (options, records) => new FilesNode(options, records));
+    /// <summary>Runs this scenario and then <see cref="FilesBootstrapScenario"/>, both on the real server.</summary>
+    public static void Run(ulong seed, TextWriter? trace)
+    {
+        NodeFactory createNode = (options, records) => new FilesNode(options, records);
+        Run(seed, trace, createNode);
+        trace?.WriteLine("The bootstrap scenario starts, with new servers.");
+        FilesBootstrapScenario.Run(seed, trace, createNode);
+    }
 
     public static void Run(ulong seed, TextWriter? trace, NodeFactory createNode) =>
         new FilesScenario(seed, trace, createNode).Run();

@@ -105,7 +105,21 @@ internal sealed class World<TMessage>(
         });
     }
 
-    private void Run(TimeSpan duration)
+    /// <summary>Crashes a node now, and starts it again after the downtime.</summary>
+    public void Restart(int number, TimeSpan downtime, bool losesDisk)
+    {
+        Kill(number);
+        if (losesDisk)
+        {
+            trace?.WriteLine($"{Now} {number} loses its disk");
+            _hosts[number].Records.Clear();
+        }
+
+        After(downtime, () => Start(number));
+    }
+
+    /// <summary>Lets time pass.</summary>
+    public void Run(TimeSpan duration)
     {
         var end = Now + duration;
         while (_events.TryPeek(out var action, out var due) && due.Microseconds <= end.Microseconds)
@@ -192,7 +206,6 @@ internal sealed class World<TMessage>(
         Step(number, effects => node.Start(Now, effects));
     }
 
-    /// <summary>A killed process closes its connections. After a power failure, the peers notice nothing at first.</summary>
     private void Crash(int number)
     {
         if (_hosts[number].Node is null)
@@ -200,6 +213,13 @@ internal sealed class World<TMessage>(
             return;
         }
 
+        Kill(number);
+        After(random.Chance(0.5) ? Milliseconds(1, 200) : Milliseconds(200, 4000), () => Start(number));
+    }
+
+    /// <summary>A killed process closes its connections. After a power failure, the peers notice nothing at first.</summary>
+    private void Kill(int number)
+    {
         var isSilent = random.Chance(0.3);
         trace?.WriteLine($"{Now} {number} {(isSilent ? "loses power" : "crashes")}");
         _hosts[number].Node = null;
@@ -210,8 +230,6 @@ internal sealed class World<TMessage>(
                 Break(number, peer, ConnectionOf(number, peer));
             }
         }
-
-        After(random.Chance(0.5) ? Milliseconds(1, 200) : Milliseconds(200, 4000), () => Start(number));
     }
 
     /// <summary>Gives a node one input and carries out its effects. It may crash before or after the flush.</summary>

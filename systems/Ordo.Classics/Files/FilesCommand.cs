@@ -96,7 +96,7 @@ internal static class FilesCommand
             self,
             servers,
             Path.Combine(directory, $"server-{self.Number}"),
-            historyPath is null ? null : HistoryFile.Read(historyPath),
+            historyPath,
             line => printer.Print(PlainLine.Of(line)), // Lines quote commands, which may contain control characters.
             stop
         );

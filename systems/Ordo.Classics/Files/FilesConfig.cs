@@ -16,6 +16,7 @@ internal sealed record FilesServer(int Number, string Host, int ServerPort, int 
 internal static class FilesConfig
 {
     private const int MaxNumber = 254;
+    private const string LineFormat = "<number> <host> <server_port> <leader_port> <client_port>";
 
     /// <summary>The configuration that is written if the file is missing.</summary>
     public const string Default = """
@@ -28,14 +29,20 @@ internal static class FilesConfig
     /// <exception cref="CommandException">The file cannot be read, or a line is invalid.</exception>
     public static IReadOnlyList<FilesServer> Read(string path)
     {
+        if (!File.Exists(path))
+        {
+            throw new CommandException(
+                $"There is no configuration file {path}. Correct the path, or create the file with one line per "
+                    + $"server: {LineFormat}, for example '0 localhost 2000 2001 2002'."
+            );
+        }
+
         var servers = File.ReadLines(path)
             .Select((line, index) => (Line: line, Number: index + 1))
             .Where(line => !string.IsNullOrWhiteSpace(line.Line))
             .Select(line =>
                 Parse(line.Line)
-                ?? throw new CommandException(
-                    $"{path}, line {line.Number} is '{line.Line}'; expected: <number> <host> <server_port> <leader_port> <client_port>."
-                )
+                ?? throw new CommandException($"{path}, line {line.Number} is '{line.Line}'; expected: {LineFormat}.")
             )
             .ToList();
         return servers.DistinctBy(server => server.Number).Count() == servers.Count && servers.Count > 0

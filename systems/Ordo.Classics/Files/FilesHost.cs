@@ -37,20 +37,21 @@ internal sealed class FilesHost
     }
 
     /// <summary>Runs one server until it is stopped.</summary>
-    /// <exception cref="CommandException">A port or the data directory cannot be used.</exception>
+    /// <exception cref="CommandException">A port, the data directory or the history file cannot be used.</exception>
     public static async Task RunAsync(
         FilesServer self,
         IReadOnlyList<FilesServer> servers,
         string directory,
-        IReadOnlyList<Transaction>? importedHistory,
+        string? historyPath,
         Action<string> print,
         CancellationToken stop
     )
     {
         var numbers = servers.Select(server => server.Number).Order().ToList();
         var firstId = Random.Shared.NextInt64(1, long.MaxValue / 2);
-        var options = new FilesNodeOptions(self.Number, numbers, firstId) { ImportedHistory = importedHistory };
+        var options = new FilesNodeOptions(self.Number, numbers, firstId);
         using var journal = OpenJournal(directory, options, out var node);
+        ImportHistory(node, historyPath, print);
         using var historyFile = new HistoryFile($"server_{self.Number}.history", print);
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var peers = servers.Where(server => server != self).ToList();
@@ -121,6 +122,24 @@ internal sealed class FilesHost
         {
             journal.Dispose();
             throw;
+        }
+    }
+
+    /// <summary>Reads the history file only if it is used, so a damaged one cannot prevent a restart.</summary>
+    private static void ImportHistory(FilesNode node, string? path, Action<string> print)
+    {
+        if (path is null)
+        {
+            return;
+        }
+
+        if (node.CanImport)
+        {
+            node.ImportedHistory = HistoryFile.Read(path);
+        }
+        else
+        {
+            print("SERVER: The given history file is not used, because this server has already joined a cluster.");
         }
     }
 

@@ -19,9 +19,16 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
     private StreamWriter? _writer;
 
     /// <summary>Reads a history file to start from.</summary>
-    /// <exception cref="CommandException">A line is invalid or out of order.</exception>
+    /// <exception cref="CommandException">The file is missing, or a line is invalid or out of order.</exception>
     public static List<Transaction> Read(string path)
     {
+        if (!File.Exists(path))
+        {
+            throw new CommandException(
+                $"There is no history file {path}. Correct the path, or omit it to start without a history."
+            );
+        }
+
         List<Transaction> transactions = [];
         foreach (var (index, line) in File.ReadLines(path).Index())
         {

@@ -33,6 +33,7 @@ internal static class PeerProtocol
                 info.Checksum,
             ],
             LeaderInfo info => ["leader_info", info.SessionId],
+            HistoryConflict => ["history_conflict"],
             NewEpoch proposal => ["new_epoch", proposal.Epoch],
             EpochAcknowledge => ["epoch_acknowledge"],
             HistoryReplay replay => ["history_replay", replay.KeptCount],
@@ -55,6 +56,11 @@ internal static class PeerProtocol
             HeartbeatAcknowledge acknowledge => ["heartbeat_acknowledge", acknowledge.Number],
             _ => throw new UnreachableException($"{message.GetType().Name} is not sent between servers."),
         };
+        if (message is ElectionMessage { ClusterId: not 0 and var clusterId })
+        {
+            elements = [.. elements, clusterId];
+        }
+
         return Base64Message.Encode(elements.Select(element => $"{element}")) + '\n';
     }
 
@@ -62,10 +68,8 @@ internal static class PeerProtocol
     public static Message Parse(string line) =>
         Base64Message.Decode(line) switch
         {
-            ["election", .. var rank] => new Election(ParseRank(rank)),
-            ["higher_id", .. var rank] => new HigherId(ParseRank(rank)),
-            ["lower_id", .. var rank] => new LowerId(ParseRank(rank)),
-            ["coordinator", .. var rank, var established] => new Coordinator(ParseRank(rank), established == "1"),
+            ["election" or "higher_id" or "lower_id", _, _, _, ..] fields => ParseElectionMessage(fields),
+            ["coordinator", _, _, _, _, ..] fields => ParseElectionMessage(fields),
             ["follower_info", .. var rank, var session, var accepted, var committed, var checksum] => new FollowerInfo(
                 ParseRank(rank),
                 Parse<long>(session),
@@ -74,6 +78,7 @@ internal static class PeerProtocol
                 Parse<ulong>(checksum)
             ),
             ["leader_info", var session] => new LeaderInfo(Parse<long>(session)),
+            ["history_conflict"] => new HistoryConflict(),
             ["new_epoch", var epoch] => new NewEpoch(ParseNumber(epoch)),
             ["epoch_acknowledge"] => new EpochAcknowledge(),
             ["history_replay", var kept] => new HistoryReplay(Parse<int>(kept)),
@@ -103,6 +108,26 @@ internal static class PeerProtocol
             transaction.Origin,
             transaction.RequestId,
         ];
+
+    /// <summary>The cluster ID is an optional last element. Without it, an election has the original bytes.</summary>
+    private static ElectionMessage ParseElectionMessage(string[] fields)
+    {
+        var rank = ParseRank(fields[1..4]);
+        ElectionMessage message = fields[0] switch
+        {
+            "election" => new Election(rank),
+            "higher_id" => new HigherId(rank),
+            "lower_id" => new LowerId(rank),
+            _ => new Coordinator(rank, IsEstablished: fields[4] == "1"),
+        };
+        var remaining = message is Coordinator ? fields[5..] : fields[4..];
+        return remaining switch
+        {
+            [] => message,
+            [var clusterId] => message with { ClusterId = Parse<long>(clusterId) },
+            _ => throw new FormatException("An election message has too many elements."),
+        };
+    }
 
     private static Rank ParseRank(string[] fields) =>
         fields is [var server, var epoch, var counter]

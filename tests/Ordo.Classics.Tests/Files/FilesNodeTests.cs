@@ -143,6 +143,75 @@ public sealed class FilesNodeTests
     }
 
     [Fact]
+    public void Empty_servers_do_not_bootstrap_while_a_server_with_a_history_answers()
+    {
+        _cluster.Start(0, 1, 2);
+        _cluster.Execute(0, "create a");
+        _cluster.Kill(0, losesDisk: true);
+        _cluster.Kill(1, losesDisk: true);
+
+        // Server 2 never takes over, and misses the elections. It only answers the winner's announcements.
+        _cluster.Drops = (from, to, message) =>
+            (from == 2 && message is Coordinator) || (to == 2 && message is Election);
+        _cluster.Start(0, 1);
+        _cluster.Run(seconds: 10);
+
+        Assert.Contains("NO QUORUM", _cluster.Execute(0, "create b"));
+    }
+
+    [Fact]
+    public void Servers_of_two_clusters_keep_their_files_until_the_operator_chooses()
+    {
+        _cluster.Start(0, 1, 2);
+        _cluster.Execute(0, "create old");
+        _cluster.Kill(2);
+        _cluster.Kill(0, losesDisk: true);
+        _cluster.Kill(1, losesDisk: true);
+        _cluster.Start(0, 1);
+        _cluster.Execute(0, "create new");
+        _cluster.Execute(0, "append new longer");
+
+        _cluster.Start(2);
+
+        Assert.Contains("READING", _cluster.Execute(2, "read old"));
+        Assert.Contains("NO QUORUM", _cluster.Execute(2, "create a"));
+        Assert.Contains("CREATED", _cluster.Execute(0, "create a"));
+        Assert.Single(ErrorsOf(1), line => line.Contains("Server 2 belongs to another cluster"));
+        Assert.Single(ErrorsOf(2), line => line.Contains("Server 1 belongs to another cluster"));
+
+        _cluster.Kill(2, losesDisk: true);
+        _cluster.Start(2);
+        Assert.Contains("READING", _cluster.Execute(2, "read new"));
+    }
+
+    [Fact]
+    public void A_server_keeps_what_a_majority_that_was_restored_from_backups_has_lost()
+    {
+        _cluster.Start(0, 1, 2);
+        _cluster.Execute(0, "create a");
+        var restores = new[] { _cluster.BackUp(0), _cluster.BackUp(1) }.ToList();
+        _cluster.Execute(0, "create lost");
+        _cluster.Kill(2);
+        _cluster.Kill(0);
+        _cluster.Kill(1);
+        restores.ForEach(restore => restore());
+        _cluster.Start(0, 1);
+        _cluster.Execute(0, "create b");
+
+        _cluster.Start(2);
+
+        Assert.Contains("READING", _cluster.Execute(2, "read lost"));
+        Assert.Contains(ErrorsOf(1), line => line.Contains("Server 2 has committed a different history"));
+        Assert.Contains(ErrorsOf(2), line => line.Contains("Leader 1 has a different history"));
+
+        // Server 2 does not count toward a quorum either.
+        _cluster.Kill(0);
+        _cluster.Sent.Clear();
+        _cluster.Run(seconds: 10);
+        Assert.DoesNotContain(_cluster.Sent, sent => sent.Message is NewEpoch);
+    }
+
+    [Fact]
     public void An_interrupted_replay_has_no_effect_even_after_a_crash()
     {
         _cluster.Start(0, 1, 2);
@@ -199,6 +268,11 @@ public sealed class FilesNodeTests
 
         Assert.Contains("TOO MANY PENDING COMMANDS", _cluster.Execute(0, "create a"));
     }
+
+    private IEnumerable<string> ErrorsOf(int server) =>
+        _cluster
+            .Printed.Where(printed => printed.Server == server && printed.Line.Contains("ERROR"))
+            .Select(printed => printed.Line);
 
     private static Transaction Imported(string command, long epoch) =>
         new(new Zxid(epoch, 0), ScriptedCluster.Parse(command), Transaction.Replayed, RequestId: 0);

@@ -58,6 +58,22 @@ public sealed class FilesSimulationTests
     public void A_winner_that_never_sends_coordinator_makes_no_progress() =>
         AssertCaught(FilesScenario.Progress, Rewriting(message => message is Coordinator ? [] : [message]));
 
+    [Fact]
+    public void Servers_that_hide_their_history_let_empty_servers_bootstrap() =>
+        AssertCaught(
+            FilesBootstrapScenario.NoClusterBesideHistory,
+            Rewriting(message => message is ElectionMessage { ClusterId: not 0 } ? [] : [message]),
+            FilesBootstrapScenario.Run
+        );
+
+    [Fact]
+    public void Servers_that_forget_their_commits_discard_their_history() =>
+        AssertCaught(
+            FilesBootstrapScenario.NothingDiscarded,
+            (options, records) => new FilesNode(options, [.. records.Take(1)]),
+            FilesBootstrapScenario.Run
+        );
+
     private static FilesScenario.NodeFactory Responding(string text, string instead) =>
         Rewriting(message =>
             message is ClientResponse response
@@ -68,13 +84,20 @@ public sealed class FilesSimulationTests
     private static FilesScenario.NodeFactory Rewriting(Func<Message, Message[]> rewrite) =>
         (options, records) => new RewritingNode(new FilesNode(options, records), rewrite);
 
-    private static void AssertCaught(string invariant, FilesScenario.NodeFactory createNode)
+    private static void AssertCaught(string invariant, FilesScenario.NodeFactory createNode) =>
+        AssertCaught(invariant, createNode, FilesScenario.Run);
+
+    private static void AssertCaught(
+        string invariant,
+        FilesScenario.NodeFactory createNode,
+        Action<ulong, TextWriter?, FilesScenario.NodeFactory> run
+    )
     {
         for (var seed = 1UL; seed <= MaxSeedsToFindBug; seed++)
         {
             try
             {
-                FilesScenario.Run(seed, trace: null, createNode);
+                run(seed, null, createNode);
             }
             catch (InvariantViolationException violation)
             {

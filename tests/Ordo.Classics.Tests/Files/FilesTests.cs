@@ -70,8 +70,10 @@ public sealed class FilesTests : IAsyncDisposable
         await CreateAsync(survivors[0], "b");
         await HistoriesAreEqualAsync(survivors);
 
-        // The server is given its own history file, which is out of date.
+        // The server is given its own history file, which is out of date and ends in the middle of a line.
+        File.AppendAllText(_folder[$"server_{leader}.history"], "append a tw");
         Launch(leader, $"server_{leader}.history");
+        await _servers[leader]!.LineAsync(line => line.Contains("history file is not used", StringComparison.Ordinal));
         await _servers[leader]!.LineAsync(IsLeaderLine);
         await HistoriesAreEqualAsync(0, 1, 2);
         Assert.Equal(
@@ -108,7 +110,7 @@ public sealed class FilesTests : IAsyncDisposable
         await SendAsync(0, "create a", "append a one");
         await HistoriesAreEqualAsync(0, 1, 2);
         await Task.WhenAll(_servers.Select(server => server!.KillAsync()));
-        Directory.Delete(_folder["ordo-data/files/server-2"], recursive: true);
+        DeleteDataDirectories(2);
 
         await StartAsync(0);
         Assert.Equal(
@@ -119,6 +121,30 @@ public sealed class FilesTests : IAsyncDisposable
         await StartAsync(1, 2);
         Assert.Equal([@"""SERVER: READING FILE 'a':\none\n"""], await SendAsync(2, "read a"));
         Assert.Equal(HistoryOf(0), File.ReadAllText(_folder["server_2.history.old1"]));
+    }
+
+    [Fact]
+    public async Task A_server_that_missed_a_new_cluster_keeps_its_files_and_they_can_be_restored()
+    {
+        await StartAsync(0, 1, 2);
+        await CreateAsync(2, "old");
+        await Task.WhenAll(_servers.Select(server => server!.KillAsync()));
+        DeleteDataDirectories(0, 1);
+        await StartAsync(0, 1);
+        await CreateAsync(0, "new");
+        await CreateAsync(0, "newer");
+
+        Launch(2);
+        await _servers[2]!.LineAsync(line => line.Contains("belongs to another cluster", StringComparison.Ordinal));
+        Assert.Contains("READING", await SendDirectlyAsync(2, "read old"));
+
+        // These are the steps that the message gives.
+        File.Copy(_folder["server_2.history"], _folder["chosen.history"]);
+        await Task.WhenAll(_servers.Select(server => server!.KillAsync()));
+        DeleteDataDirectories(0, 1, 2);
+        Array.ForEach([0, 1, 2], server => Launch(server, "chosen.history"));
+        await _servers[0]!.LineAsync(IsLeaderLine);
+        Assert.Contains("READING", await SendDirectlyAsync(0, "read old"));
     }
 
     [Fact]
@@ -315,7 +341,8 @@ public sealed class FilesTests : IAsyncDisposable
 
     [Theory]
     [InlineData("has no server '7', only 0, 1, 2", "7", "servers.config")]
-    [InlineData("missing.config", "0", "missing.config")]
+    [InlineData("no configuration file missing.config. Correct the path, or create", "0", "missing.config")]
+    [InlineData("no history file missing.history. Correct the path, or omit", "0", "servers.config", "missing.history")]
     [InlineData("line 1 is 'rubbish'; expected: <command> <epoch> <counter>", "0", "servers.config", "wrong.history")]
     [InlineData("line 2: (1,0) follows (1,1)", "0", "servers.config", "unsorted.history")]
     [InlineData("needs its number and the file that names all servers", "0")]
@@ -354,6 +381,14 @@ public sealed class FilesTests : IAsyncDisposable
     private int ClientPort(int server) => ServerPort(server) + 2;
 
     private string HistoryOf(int server) => File.ReadAllText(_folder[$"server_{server}.history"]);
+
+    private void DeleteDataDirectories(params int[] servers)
+    {
+        foreach (var server in servers)
+        {
+            Directory.Delete(_folder[$"ordo-data/files/server-{server}"], recursive: true);
+        }
+    }
 
     private void Launch(int server, params string[] historyFile)
     {

@@ -22,8 +22,11 @@ public sealed class PeerProtocolTests
             new HigherId(rank),
             new LowerId(rank),
             new Coordinator(rank, IsEstablished: true),
+            new Election(rank) { ClusterId = long.MaxValue },
+            new Coordinator(rank, IsEstablished: false) { ClusterId = 1 },
             new FollowerInfo(rank, 4, 5, 6, ulong.MaxValue),
             new LeaderInfo(1),
+            new HistoryConflict(),
             new NewEpoch(2),
             new EpochAcknowledge(),
             new HistoryReplay(3),
@@ -47,6 +50,8 @@ public sealed class PeerProtocolTests
     [InlineData("coordinator")]
     [InlineData("election|1|0")]
     [InlineData("election|1|-1|0")]
+    [InlineData("election|1|0|0|5|6")]
+    [InlineData("coordinator|1|0|0")]
     [InlineData("new_epoch|9223372036854775807")]
     [InlineData("history_replay|4294967296")]
     [InlineData("transaction_proposal|read a|1|0|0|0")]

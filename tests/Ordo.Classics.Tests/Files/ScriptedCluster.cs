@@ -10,6 +10,9 @@ internal sealed class ScriptedCluster
     private static readonly int[] Servers = [0, 1, 2];
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(10);
 
+    /// <summary>This is enough for an election and the delay before a majority bootstraps a cluster.</summary>
+    private const double StartSeconds = 4;
+
     private readonly FilesNode?[] _nodes = new FilesNode?[Servers.Length];
     private readonly List<byte[]>[] _disks =
     [
@@ -24,6 +27,12 @@ internal sealed class ScriptedCluster
 
     /// <summary>Decides from the sender, the receiver and the message whether the message is lost.</summary>
     public Func<int, int, Message, bool> Drops { get; set; } = (_, _, _) => false;
+
+    /// <summary>Changes a message on its way to another server.</summary>
+    public Func<Message, Message> Rewrite { get; set; } = message => message;
+
+    /// <summary>The console lines so far.</summary>
+    public List<(int Server, string Line)> Printed { get; } = [];
 
     /// <summary>The messages between servers so far, including the lost ones.</summary>
     public List<(int From, int To, Message Message)> Sent { get; } = [];
@@ -41,13 +50,13 @@ internal sealed class ScriptedCluster
             Boot(server, importedHistory: null);
         }
 
-        Run(seconds: 2);
+        Run(StartSeconds);
     }
 
     public void StartFrom(int server, params Transaction[] importedHistory)
     {
         Boot(server, importedHistory);
-        Run(seconds: 2);
+        Run(StartSeconds);
     }
 
     public void Kill(int server, bool losesDisk = false)
@@ -62,6 +71,13 @@ internal sealed class ScriptedCluster
         {
             Step(peer, (node, effects) => node.OnDisconnected(Address.Node(server), _now, effects));
         }
+    }
+
+    /// <summary>Copies a server's disk. The result puts the copy back, as a restore from a backup does.</summary>
+    public Action BackUp(int server)
+    {
+        List<byte[]> copy = [.. _disks[server]];
+        return () => _disks[server] = copy;
     }
 
     public void Deliver(int from, int to, Message message) =>
@@ -114,12 +130,8 @@ internal sealed class ScriptedCluster
 
     private void Boot(int server, Transaction[]? importedHistory)
     {
-        var options = new FilesNodeOptions(server, Servers, FirstId: ++_nextId << 32)
-        {
-            ImportedHistory = importedHistory,
-            ReplayWindowBytes = 100,
-        };
-        _nodes[server] = new FilesNode(options, [.. _disks[server]]);
+        var options = new FilesNodeOptions(server, Servers, FirstId: ++_nextId << 32) { ReplayWindowBytes = 100 };
+        _nodes[server] = new FilesNode(options, [.. _disks[server]]) { ImportedHistory = importedHistory };
         Step(server, (node, effects) => node.Start(_now, effects));
     }
 
@@ -133,6 +145,7 @@ internal sealed class ScriptedCluster
         var effects = new Effects<Message>();
         input(node, effects);
         _disks[server].AddRange(effects.Records);
+        Printed.AddRange(effects.Lines.Select(line => (server, line)));
         foreach (var (to, message) in effects.Messages)
         {
             if (message is ClientResponse response)
@@ -145,7 +158,7 @@ internal sealed class ScriptedCluster
                 Sent.Add((server, receiver, message));
                 if (!Drops(server, receiver, message))
                 {
-                    _network.Enqueue(() => Deliver(server, receiver, message));
+                    _network.Enqueue(() => Deliver(server, receiver, Rewrite(message)));
                 }
             }
         }

@@ -29,8 +29,10 @@ internal readonly record struct Rank(int Server, Zxid Position)
 /// safety.
 /// </para>
 /// <para>
-/// One rule is added, so that a restart does not interrupt the service. A server that has a leader answers an election
-/// without holding one, and the leader repeats <c>coordinator</c> to the candidate.
+/// Three rules are added. A server that has a leader answers an election without holding one, and the leader repeats
+/// <c>coordinator</c> to the candidate, so that a restart does not interrupt the service. A winner that is not yet
+/// established gives up when it learns of a more recent history. Servers of different clusters ignore each other,
+/// because their ranks cannot be compared.
 /// </para>
 /// </remarks>
 internal sealed class BullyElection(NodeContext context, History history)
@@ -45,6 +47,9 @@ internal sealed class BullyElection(NodeContext context, History history)
     private static readonly TimeSpan MinElectionInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly HashSet<int> _unanswered = [];
+
+    /// <summary>The servers whose last message came from another cluster. Each is reported once.</summary>
+    private readonly HashSet<int> _foreignServers = [];
     private State _state;
     private Coordinator? _coordinator;
     private Instant _lastElectionAt = Instant.Never;
@@ -84,19 +89,38 @@ internal sealed class BullyElection(NodeContext context, History history)
     }
 
     /// <summary>Notifies a server that this one has won.</summary>
-    public void Announce(int server) => context.Send(server, new Coordinator(OwnRank, IsEstablished));
+    public void Announce(int server) => Send(server, new Coordinator(OwnRank, IsEstablished));
 
     public void Receive(ElectionMessage message)
     {
+        var sender = message.Sender;
+        if (message.ClusterId != history.ClusterId && message.ClusterId != 0 && history.ClusterId != 0)
+        {
+            if (_foreignServers.Add(sender.Server))
+            {
+                context.Print(
+                    $"SERVER: ERROR: Server {sender.Server} belongs to another cluster and is ignored. "
+                        + History.ConflictAdvice
+                );
+            }
+
+            return;
+        }
+
+        _foreignServers.Remove(sender.Server);
         switch (message)
         {
             case Election:
-                OnElection(message.Sender);
+                OnElection(sender);
                 break;
             case HigherId when _state == State.AwaitingAnswers:
                 Enter(State.AwaitingCoordinator, context.Now + CoordinatorTimeout);
                 break;
-            case LowerId when _state == State.AwaitingAnswers && _unanswered.Remove(message.Sender.Server):
+            case HigherId when Leader == context.Self && !IsEstablished && sender.Position > history.Position:
+                context.Print($"LEADER: Resigning, because server {sender.Server} has a more recent history");
+                Start();
+                break;
+            case LowerId when _state == State.AwaitingAnswers && _unanswered.Remove(sender.Server):
                 _lowerIdCount++;
                 WinIfAllAnswered();
                 break;
@@ -147,7 +171,7 @@ internal sealed class BullyElection(NodeContext context, History history)
         _unanswered.UnionWith(context.Peers);
         foreach (var peer in context.Peers)
         {
-            context.Send(peer, new Election(OwnRank));
+            Send(peer, new Election(OwnRank));
         }
 
         Enter(State.AwaitingAnswers, context.Now + AnswerTimeout);
@@ -163,7 +187,7 @@ internal sealed class BullyElection(NodeContext context, History history)
         }
 
         var isHigher = OwnRank > candidate;
-        context.Send(candidate.Server, isHigher ? new HigherId(OwnRank) : new LowerId(OwnRank));
+        Send(candidate.Server, isHigher ? new HigherId(OwnRank) : new LowerId(OwnRank));
 
         var hasLeaderResigned = candidate.Server == Leader;
         if (hasLeaderResigned || (isHigher && _state == State.AwaitingCoordinator))
@@ -183,7 +207,7 @@ internal sealed class BullyElection(NodeContext context, History history)
         // A coordinator with an older history has won only because it missed an answer. It is rejected.
         if (claimant.Position < history.Position)
         {
-            context.Send(claimant.Server, new HigherId(OwnRank));
+            Send(claimant.Server, new HigherId(OwnRank));
             return;
         }
 
@@ -217,6 +241,9 @@ internal sealed class BullyElection(NodeContext context, History history)
         _coordinator = coordinator;
         Enter(State.Decided, Instant.Forever);
     }
+
+    private void Send(int server, ElectionMessage message) =>
+        context.Send(server, message with { ClusterId = history.ClusterId });
 
     private void Enter(State state, Instant timeoutAt) => (_state, NextTick) = (state, timeoutAt);
 }

@@ -11,9 +11,6 @@ namespace Ordo.Classics.Machine.Files;
 /// </param>
 internal sealed record FilesNodeOptions(int Self, IReadOnlyList<int> Servers, long FirstId)
 {
-    /// <summary>The contents of a history file to start from, or null.</summary>
-    public IReadOnlyList<Transaction>? ImportedHistory { get; init; }
-
     /// <summary>How much history the leader sends to a follower before the follower must confirm the receipt.</summary>
     public int ReplayWindowBytes { get; init; } = 256 * 1024;
 }
@@ -36,6 +33,7 @@ internal sealed class FilesNode : INode<Message>
     private readonly NodeContext _context;
     private readonly History _history;
     private readonly BullyElection _election;
+    private readonly EpochLimit _epochLimit;
 
     /// <summary>The changes that wait for their commit, by request ID. The oldest comes first.</summary>
     private readonly SortedList<long, PendingRequest> _pending = [];
@@ -55,8 +53,19 @@ internal sealed class FilesNode : INode<Message>
         _context = new NodeContext(options.Self, options.Servers);
         _history = new History(_context, records);
         _election = new BullyElection(_context, _history);
+        _epochLimit = new EpochLimit(_context, _history);
         _nextId = options.FirstId;
     }
+
+    /// <summary>Whether this server can start from a history file.</summary>
+    /// <remarks>
+    /// A history file lacks the epochs that a server has accepted and the proposals that it has acknowledged. It is
+    /// therefore used only by a server that has no such state, and it does not make that server a voter.
+    /// </remarks>
+    public bool CanImport => _history.AcceptedEpoch == 0;
+
+    /// <summary>The contents of a history file for <see cref="Start"/> to import, or null.</summary>
+    public IReadOnlyList<Transaction>? ImportedHistory { private get; set; }
 
     public Instant NextTick =>
         Instant.Min(
@@ -67,7 +76,7 @@ internal sealed class FilesNode : INode<Message>
     public void Start(Instant now, Effects<Message> effects)
     {
         _context.BeginStep(now, effects);
-        if (_options.ImportedHistory is { } imported)
+        if (ImportedHistory is { } imported)
         {
             Import(imported);
         }
@@ -119,18 +128,11 @@ internal sealed class FilesNode : INode<Message>
         FinishStep();
     }
 
-    /// <summary>
-    /// A history file lacks the epochs that a server has accepted and the proposals that it has acknowledged. It is
-    /// therefore used only by a server that has no such state, and it does not make that server a voter.
-    /// </summary>
     private void Import(IReadOnlyList<Transaction> transactions)
     {
-        if (_history.AcceptedEpoch > 0)
+        if (!CanImport)
         {
-            _context.Print(
-                "SERVER: The given history file is not used, because this server has already joined a cluster."
-            );
-            return;
+            throw new InvalidOperationException("A server that has joined a cluster cannot import a history.");
         }
 
         _history.BeginReplay(keptCount: 0);
@@ -198,8 +200,13 @@ internal sealed class FilesNode : INode<Message>
         }
 
         _context.Loopback.Clear();
-        _leader = _election.Leader == _context.Self ? new(_context, _history, _options.ReplayWindowBytes) : null;
-        _follower = _election.Leader is { } leader ? new(_context, _history, leader, sessionId: _nextId++) : null;
+        _leader =
+            _election.Leader == _context.Self
+                ? new ZabLeader(_context, _history, _epochLimit, _options.ReplayWindowBytes)
+                : null;
+        _follower = _election.Leader is { } leader
+            ? new ZabFollower(_context, _history, _epochLimit, leader, sessionId: _nextId++)
+            : null;
         _follower?.Start();
     }
 

@@ -9,6 +9,11 @@ namespace Ordo.Classics.Machine.Files;
 /// </remarks>
 internal sealed class History
 {
+    /// <summary>What the operator must do about two servers that have committed different histories.</summary>
+    public const string ConflictAdvice =
+        "Both servers keep their files. Choose the history file to continue from and copy it. Then stop all servers, "
+        + "move their data directories away, and start each server with the copy as its history file.";
+
     private readonly NodeContext _context;
     private readonly ByteWriter _writer = new();
     private readonly List<Transaction> _transactions = [];
@@ -47,12 +52,23 @@ internal sealed class History
     /// <summary>The epoch of the last leader whose history this server has adopted (f.a in the paper), or 0.</summary>
     public long CurrentEpoch { get; private set; }
 
+    /// <summary>The highest epoch that this server knows. That of an imported file has never been accepted.</summary>
+    public long HighestEpoch => Math.Max(AcceptedEpoch, _transactions is [.., var last] ? last.Zxid.Epoch : 0);
+
     /// <summary>All logged transactions. The first <see cref="CommittedCount"/> of them are committed.</summary>
     public IReadOnlyList<Transaction> Transactions => _transactions;
 
     public int CommittedCount { get; private set; }
 
-    /// <summary>How often a replay has replaced committed transactions, such as those of an imported file.</summary>
+    /// <summary>Identifies the cluster in which this server has committed transactions, or is 0 if it has not.</summary>
+    /// <remarks>
+    /// It is the request ID of the first committed transaction that came from a client and not from an imported file.
+    /// That number is random, and all servers of a cluster agree on it as they do on every committed transaction. An ID
+    /// that the first leader chose would need an agreement of its own, because a bootstrap can fail halfway.
+    /// </remarks>
+    public long ClusterId { get; private set; }
+
+    /// <summary>How often a replay has replaced the transactions of an imported file.</summary>
     public int ReplacementCount { get; private set; }
 
     /// <summary>How recent the history is: the current epoch, and the number of transactions logged in it.</summary>
@@ -95,6 +111,31 @@ internal sealed class History
     public void BeginReplay(int keptCount) => Write(RecordKind.BeginReplay, keptCount);
 
     public void AppendToReplay(Transaction transaction) => Write(RecordKind.AppendToReplay, transaction);
+
+    /// <summary>Returns whether the replay so far results in a history that the leader of an epoch can have.</summary>
+    /// <remarks>
+    /// The zxids must increase, and none may be from a later epoch. The counters of each epoch start at 0 and have no
+    /// gaps, except in an imported file. <see cref="Position"/> and the choice of the next epoch rely on that.
+    /// </remarks>
+    public bool IsReplayValid(long epoch, int committedCount)
+    {
+        var previous = new Zxid(Epoch: 0, Counter: -1);
+        foreach (var transaction in _transactions.Take(_keptCount).Concat(_replay))
+        {
+            var zxid = transaction.Zxid;
+            var mayBeImported = transaction.RequestId == 0 && zxid.Epoch < epoch;
+            var nextCounter = zxid.Epoch == previous.Epoch ? previous.Counter + 1 : 0;
+            var isInOrder = zxid > previous && (mayBeImported || zxid.Counter == nextCounter);
+            if (!isInOrder || zxid.Epoch > epoch)
+            {
+                return false;
+            }
+
+            previous = zxid;
+        }
+
+        return epoch > 0 && committedCount <= _keptCount + _replay.Count;
+    }
 
     /// <summary>
     /// Switches to the replayed history and its epoch. One small record does that, so the switch is atomic however long
@@ -157,7 +198,7 @@ internal sealed class History
                 Add(ReadTransaction(ref reader));
                 break;
             case RecordKind.Commit:
-                CommittedCount = (int)reader.Signed();
+                MarkCommitted(count: (int)reader.Signed());
                 break;
             case RecordKind.BeginReplay:
                 _keptCount = (int)reader.Signed();
@@ -172,6 +213,16 @@ internal sealed class History
             default:
                 throw new InvalidOperationException($"The journal contains a record of the unknown kind {record[0]}.");
         }
+    }
+
+    private void MarkCommitted(int count)
+    {
+        for (var index = CommittedCount; index < count && ClusterId == 0; index++)
+        {
+            ClusterId = _transactions[index].RequestId; // Imported transactions have the request ID 0.
+        }
+
+        CommittedCount = count;
     }
 
     private void Adopt(long epoch)

@@ -4,7 +4,11 @@ namespace Ordo.Classics.Machine.Files;
 internal abstract record Message;
 
 /// <summary>A message of the bully election. It travels to the receiver's server port.</summary>
-internal abstract record ElectionMessage(Rank Sender) : Message;
+internal abstract record ElectionMessage(Rank Sender) : Message
+{
+    /// <summary>The <see cref="History.ClusterId"/> of the sender.</summary>
+    public long ClusterId { get; init; }
+}
 
 /// <summary>Starts an election.</summary>
 internal sealed record Election(Rank Sender) : ElectionMessage(Sender);
@@ -52,6 +56,9 @@ internal abstract record LeaderMessage : Message;
 
 /// <summary>Answers <see cref="FollowerInfo"/>. All later messages belong to that session.</summary>
 internal sealed record LeaderInfo(long SessionId) : LeaderMessage;
+
+/// <summary>Ends the session, because the follower has committed transactions that the leader lacks.</summary>
+internal sealed record HistoryConflict : LeaderMessage;
 
 /// <summary>Proposes a new epoch. This is NEWEPOCH in the paper.</summary>
 internal sealed record NewEpoch(long Epoch) : LeaderMessage;

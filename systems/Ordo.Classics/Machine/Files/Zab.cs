@@ -15,6 +15,10 @@ namespace Ordo.Classics.Machine.Files;
 // most recent history in a discovery contains the transaction. In the paper, the leader fetches that history. Here, as
 // in ZooKeeper, the election picks the server that has it, and a leader that finds a more recent history resigns.
 //
+// The paper assumes that disks are never lost. Here, a server with an empty disk does not vote, and a majority of such
+// servers bootstraps a new cluster only if it finds no server with a history. If one was out of reach, two histories
+// exist. Neither replaces the other, because a follower never discards what it has committed in a cluster.
+//
 // Both roles rely on two guarantees of their host. Messages within a session arrive in order and without gaps, and a
 // message leaves the server only after the records of its step are durable.
 
@@ -32,17 +36,21 @@ internal sealed class ZabLeader
 
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>
+    /// How long a quorum of empty servers looks for a server with a history, which is three seconds. It is counted in
+    /// heartbeats, so the time during which this server is paused does not count.
+    /// </summary>
+    private const int BootstrapDelayHeartbeats = 15;
+
     /// <summary>Further requests are dropped, and their clients get OUTCOME UNKNOWN.</summary>
     private const int MaxUncommittedTransactions = 16 * 1024;
-
-    /// <summary>No real follower is this many epochs ahead. Believing one could use up all remaining epochs.</summary>
-    private const long MaxEpochLead = uint.MaxValue;
 
     /// <summary>The approximate size of a replayed transaction without its command.</summary>
     private const int TransactionOverheadBytes = 64;
 
     private readonly NodeContext _context;
     private readonly History _ownHistory;
+    private readonly EpochLimit _epochLimit;
     private readonly int _replayWindowBytes;
     private readonly SortedDictionary<int, Session> _sessions = [];
 
@@ -58,13 +66,15 @@ internal sealed class ZabLeader
 
     /// <param name="context">The server.</param>
     /// <param name="ownHistory">The state of this server's follower role.</param>
+    /// <param name="epochLimit">Decides which epochs of other servers are plausible.</param>
     /// <param name="replayWindowBytes">
     /// How much history is sent to a follower before it must confirm the receipt.
     /// </param>
-    public ZabLeader(NodeContext context, History ownHistory, int replayWindowBytes)
+    public ZabLeader(NodeContext context, History ownHistory, EpochLimit epochLimit, int replayWindowBytes)
     {
         _context = context;
         _ownHistory = ownHistory;
+        _epochLimit = epochLimit;
         _replayWindowBytes = replayWindowBytes;
         _history = [.. ownHistory.Transactions];
         _initialCount = _history.Count;
@@ -100,6 +110,12 @@ internal sealed class ZabLeader
 
     /// <summary>The servers that do not follow this leader at the moment.</summary>
     public IEnumerable<int> AbsentServers => _context.Peers.Where(peer => !_sessions.ContainsKey(peer));
+
+    /// <summary>
+    /// Whether no connected server has ever adopted a history. It is enough to check the leader, because it resigns if
+    /// a more recent history connects.
+    /// </summary>
+    private bool IsNewCluster => _initialPosition.Epoch == 0;
 
     public void Receive(int server, FollowerMessage message)
     {
@@ -161,31 +177,31 @@ internal sealed class ZabLeader
                 _context.Send(server, new Heartbeat(_heartbeatNumber));
             }
         }
+
+        if (_phase == Phase.AwaitingQuorum)
+        {
+            ProposeEpochToQuorum(); // The bootstrap delay may have ended.
+        }
     }
 
     // Phase 1: discovery.
 
     private void OnFollowerInfo(int server, FollowerInfo info)
     {
-        if (info.AcceptedEpoch - _ownHistory.AcceptedEpoch > MaxEpochLead)
+        if (!_epochLimit.TryAllow(info.AcceptedEpoch))
         {
+            _context.Print($"LEADER: Ignoring server {server} for now, because its epoch is too far ahead");
             return;
         }
 
         OnDisconnected(server); // A new session ends the previous one.
-        var session = new Session(server, info) { LastSeenAt = _context.Now };
+        var session = new Session(server, info, _heartbeatNumber) { LastSeenAt = _context.Now };
         _sessions[server] = session;
         _context.Send(server, new LeaderInfo(info.SessionId));
 
         if (_phase == Phase.AwaitingQuorum)
         {
-            if (info.Sender.Position > _initialPosition)
-            {
-                ResignationReason = $"server {server} has a more recent history";
-                return;
-            }
-
-            ProposeEpochToQuorum(session);
+            OnFollowerBeforeQuorum(session);
         }
         else if (info.AcceptedEpoch > _epoch)
         {
@@ -199,28 +215,62 @@ internal sealed class ZabLeader
         }
     }
 
-    /// <summary>Sends NEWEPOCH once a quorum has connected. Every member of that quorum must acknowledge it.</summary>
-    /// <remarks>
-    /// A server that has never accepted an epoch may have lost its disk, and with it transactions that it acknowledged.
-    /// It does not count. The exception is a new cluster, in which no connected server has ever adopted a history. It
-    /// is enough to check the leader for that, because no connected server has a more recent history.
-    /// </remarks>
-    private void ProposeEpochToQuorum(Session newest)
+    private void OnFollowerBeforeQuorum(Session session)
     {
-        var isNewCluster = _initialPosition.Epoch == 0;
-        var quorum = _sessions.Values.Where(session => isNewCluster || !session.IsEmpty).ToList();
-        if (!quorum.Contains(newest))
+        if (session.Info.Sender.Position > _initialPosition)
         {
-            _context.Print($"LEADER: Server {newest.Server} is new or has lost its data, so it cannot vote yet");
+            ResignationReason = $"server {session.Server} has a more recent history";
         }
+        else if (HasConflict(session))
+        {
+            Reject(session);
+        }
+        else if (!CanVote(session))
+        {
+            _context.Print($"LEADER: Server {session.Server} is new or has lost its data, so it cannot vote yet");
+        }
+        else
+        {
+            ProposeEpochToQuorum();
+            if (_phase == Phase.AwaitingQuorum && IsNewCluster && _sessions.Count == _context.Quorum)
+            {
+                _context.Print(
+                    "LEADER: Waiting before starting a new cluster, in case one of these servers has a history: "
+                        + string.Join(", ", AbsentServers)
+                );
+            }
+        }
+    }
 
-        if (quorum.Count < _context.Quorum)
+    /// <summary>
+    /// A server that has never accepted an epoch may have lost its disk, and with it transactions that it acknowledged.
+    /// It counts only in a new cluster.
+    /// </summary>
+    private bool CanVote(Session session) => IsNewCluster || !session.IsEmpty;
+
+    /// <summary>Whether every server is connected, or a quorum has been connected for the bootstrap delay.</summary>
+    /// <remarks>
+    /// With every heartbeat, this server announces itself to the absent servers. One that has a history answers
+    /// <c>higher_id</c>, which ends this attempt to lead.
+    /// </remarks>
+    private bool MayBootstrap()
+    {
+        var waitedCount = _sessions.Values.Count(session =>
+            _heartbeatNumber - session.OpenedAtHeartbeat >= BootstrapDelayHeartbeats
+        );
+        return !AbsentServers.Any() || waitedCount >= _context.Quorum;
+    }
+
+    /// <summary>Sends NEWEPOCH once a quorum has connected. Every member of that quorum must acknowledge it.</summary>
+    private void ProposeEpochToQuorum()
+    {
+        var quorum = _sessions.Values.Where(CanVote).ToList();
+        if (quorum.Count < _context.Quorum || (IsNewCluster && !MayBootstrap()))
         {
             return;
         }
 
-        var lastImportedEpoch = _history.Count > 0 ? _history[^1].Zxid.Epoch : 0;
-        _epoch = Math.Max(lastImportedEpoch, quorum.Max(session => session.Info.AcceptedEpoch)) + 1;
+        _epoch = Math.Max(_ownHistory.HighestEpoch, quorum.Max(session => session.Info.AcceptedEpoch)) + 1;
         _phase = Phase.Discovery;
         foreach (var session in quorum)
         {
@@ -235,25 +285,50 @@ internal sealed class ZabLeader
         if (_sessions.Values.All(other => other.Stage != Stage.EpochProposed))
         {
             _phase = Phase.Synchronization;
-            foreach (var follower in _sessions.Values)
+            foreach (var follower in _sessions.Values.ToList())
             {
                 Admit(follower);
             }
         }
     }
 
+    /// <summary>Whether the follower has committed transactions in a cluster that are not in this history.</summary>
+    /// <remarks>
+    /// Within one cluster, a history contains everything that a server with a less recent history has committed, and
+    /// after the discovery it contains everything that any server has committed. A conflict therefore proves that a
+    /// majority has lost data. A server that has only imported a file has not been part of a cluster.
+    /// </remarks>
+    private bool HasConflict(Session session) => session.Info.Sender.Position.Epoch > 0 && !HasPrefix(session);
+
+    /// <summary>Whether this history starts with the transactions that the follower has committed.</summary>
+    private bool HasPrefix(Session session) =>
+        _ownHistory.ChecksumOf(session.Info.CommittedCount) == session.Info.Checksum;
+
+    private void Reject(Session session)
+    {
+        _context.Print(
+            $"LEADER: ERROR: Server {session.Server} has committed a different history. {History.ConflictAdvice}"
+        );
+        _context.Send(session.Server, new HistoryConflict());
+        _sessions.Remove(session.Server);
+    }
+
     // Phase 2: synchronization. A follower that joins during the broadcast phase goes through it alone.
 
-    /// <summary>Starts the replay, unless the follower may have lost its disk.</summary>
+    /// <summary>Starts the replay, unless the follower has a conflict or may have lost its disk.</summary>
     /// <remarks>
-    /// Such a follower may have promised a later epoch to another leader and forgotten it. If it acknowledged proposals
-    /// here, two leaders could commit at once. It therefore waits until a quorum of other servers has acknowledged a
-    /// heartbeat that was sent after it connected. That quorum overlaps the quorum of any discovery in which the
-    /// follower took part, which proves that no later epoch depends on its promise.
+    /// An empty follower may have promised a later epoch to another leader and forgotten it. If it acknowledged
+    /// proposals here, two leaders could commit at once. It therefore waits until a quorum of other servers has
+    /// acknowledged a heartbeat that was sent after it connected. That quorum overlaps the quorum of any discovery in
+    /// which the follower took part, which proves that no later epoch depends on its promise.
     /// </remarks>
     private void Admit(Session session)
     {
-        if (session.IsEmpty && session.Stage != Stage.EpochAccepted)
+        if (HasConflict(session))
+        {
+            Reject(session);
+        }
+        else if (session.IsEmpty && session.Stage != Stage.EpochAccepted)
         {
             session.Stage = Stage.AwaitingConfirmation;
             session.AwaitedHeartbeat = _heartbeatNumber + 1;
@@ -281,13 +356,11 @@ internal sealed class ZabLeader
         }
     }
 
-    /// <summary>The follower keeps what it has committed, if that matches. It gets the rest of the history.</summary>
+    /// <summary>Sends what the follower has not committed. An imported history that differs is replaced.</summary>
     private void BeginReplay(Session session)
     {
-        var info = session.Info;
-        var isPrefix = _ownHistory.ChecksumOf(info.CommittedCount) == info.Checksum;
         session.Stage = Stage.Replaying;
-        session.ReplayedCount = isPrefix ? info.CommittedCount : 0;
+        session.ReplayedCount = HasPrefix(session) ? session.Info.CommittedCount : 0;
         var missingCount = _history.Count - session.ReplayedCount;
         if (missingCount > 0)
         {
@@ -406,10 +479,11 @@ internal sealed class ZabLeader
     }
 
     /// <summary>What the leader knows about one connected follower.</summary>
-    private sealed class Session(int server, FollowerInfo info)
+    private sealed class Session(int server, FollowerInfo info, long openedAtHeartbeat)
     {
         public int Server => server;
         public FollowerInfo Info => info;
+        public long OpenedAtHeartbeat => openedAtHeartbeat;
 
         /// <summary>Whether the follower has never accepted an epoch, as far as its disk shows.</summary>
         public bool IsEmpty => info.AcceptedEpoch == 0;
@@ -430,14 +504,24 @@ internal sealed class ZabLeader
 }
 
 /// <summary>The follower role of Zab. An instance serves one session with one leader.</summary>
-internal sealed class ZabFollower(NodeContext context, History history, int leader, long sessionId)
+internal sealed class ZabFollower(
+    NodeContext context,
+    History history,
+    EpochLimit epochLimit,
+    int leader,
+    long sessionId
+)
 {
+    /// <summary>A rejected follower waits this long, because only the operator can resolve a conflict.</summary>
+    private static readonly TimeSpan ConflictRetryDelay = TimeSpan.FromSeconds(5);
+
     private Phase _phase = Phase.Connecting;
     private Instant _lastSeenAt = context.Now;
 
     private enum Phase
     {
         Connecting,
+        Rejected,
         Discovery,
         Replay,
         Synchronized,
@@ -454,7 +538,13 @@ internal sealed class ZabFollower(NodeContext context, History history, int lead
 
     public Instant NextTick => leader == context.Self ? Instant.Forever : _lastSeenAt + Timeout;
 
-    private TimeSpan Timeout => _phase == Phase.Replay ? ZabLeader.ReplayTimeout : ZabLeader.SessionTimeout;
+    private TimeSpan Timeout =>
+        _phase switch
+        {
+            Phase.Replay => ZabLeader.ReplayTimeout,
+            Phase.Rejected => ConflictRetryDelay,
+            _ => ZabLeader.SessionTimeout,
+        };
 
     public void Start()
     {
@@ -482,15 +572,23 @@ internal sealed class ZabFollower(NodeContext context, History history, int lead
             case (_, Heartbeat heartbeat):
                 Send(new HeartbeatAcknowledge(heartbeat.Number));
                 break;
+            case (_, NewEpoch proposal) when !IsPlausible(proposal.Epoch):
+            case (_, NewLeader adoption) when !IsPlausible(adoption.Epoch):
+                FailureReason = "its epoch is too far ahead";
+                break;
 
             // Phase 1: discovery.
+            case (Phase.Discovery, HistoryConflict):
+                context.Print($"FOLLOWER: ERROR: Leader {leader} has a different history. {History.ConflictAdvice}");
+                _phase = Phase.Rejected;
+                break;
             case (Phase.Discovery, NewEpoch proposal) when proposal.Epoch > history.AcceptedEpoch:
                 history.AcceptEpoch(proposal.Epoch);
                 Send(new EpochAcknowledge());
                 break;
 
             // Phase 2: synchronization. Readers see the old files until the whole replay is adopted.
-            case (Phase.Discovery, HistoryReplay replay) when replay.KeptCount <= history.CommittedCount:
+            case (Phase.Discovery, HistoryReplay replay) when MayKeepOnly(replay.KeptCount):
                 history.BeginReplay(replay.KeptCount);
                 _phase = Phase.Replay;
                 break;
@@ -500,7 +598,7 @@ internal sealed class ZabFollower(NodeContext context, History history, int lead
             case (Phase.Replay, TransactionProposal proposal):
                 history.AppendToReplay(proposal.Transaction);
                 break;
-            case (Phase.Replay, NewLeader proposal) when proposal.Epoch >= history.AcceptedEpoch:
+            case (Phase.Replay, NewLeader proposal) when MayAdopt(proposal):
                 OnNewLeader(proposal);
                 break;
             case (Phase.Synchronized, NewLeaderCommit):
@@ -528,14 +626,22 @@ internal sealed class ZabFollower(NodeContext context, History history, int lead
     {
         if (NextTick <= context.Now)
         {
-            FailureReason = "it does not respond";
+            FailureReason = _phase == Phase.Rejected ? "it has a different history" : "it does not respond";
         }
     }
+
+    private bool IsPlausible(long epoch) => leader == context.Self || epochLimit.TryAllow(epoch);
+
+    /// <summary>A replay may replace an imported history, but nothing that was committed in a cluster.</summary>
+    private bool MayKeepOnly(int count) => count == history.CommittedCount || (count == 0 && history.CurrentEpoch == 0);
+
+    private bool MayAdopt(NewLeader proposal) =>
+        proposal.Epoch >= history.AcceptedEpoch && history.IsReplayValid(proposal.Epoch, proposal.CommittedCount);
 
     private void OnNewLeader(NewLeader proposal)
     {
         history.AdoptReplay(proposal.Epoch);
-        history.Commit(Math.Min(proposal.CommittedCount, history.Transactions.Count));
+        history.Commit(proposal.CommittedCount);
         _phase = Phase.Synchronized;
         Send(new NewLeaderAcknowledge());
     }
@@ -549,7 +655,8 @@ internal sealed class ZabFollower(NodeContext context, History history, int lead
 
     /// <summary>
     /// Commits the next transaction. A commit for an earlier one is ignored, because this follower may have received
-    /// commits from the previous leader that the new leader missed.
+    /// commits from the previous leader that the new leader missed. Any other commit ends the session, because this
+    /// follower would otherwise wait for the right one forever.
     /// </summary>
     private void OnCommit(Transaction transaction)
     {
@@ -558,6 +665,10 @@ internal sealed class ZabFollower(NodeContext context, History history, int lead
         {
             history.Commit(next + 1);
             context.Print($"SERVER: COMMITTING CHANGES {transaction.Zxid}: {transaction.Command}");
+        }
+        else if (next == 0 || transaction.Zxid > history.Transactions[next - 1].Zxid)
+        {
+            FailureReason = $"it committed {transaction.Zxid} out of order";
         }
     }
 

@@ -1,0 +1,134 @@
+using Ordo.Classics.Files;
+using Ordo.Classics.Machine.Files;
+
+namespace Ordo.Classics.Tests.Files;
+
+/// <summary>Messages that are valid on the wire but contain absurd values must have no lasting effect.</summary>
+public sealed class ForgedMessageTests
+{
+    /// <summary>The largest count and the largest epoch that the wire protocol accepts.</summary>
+    private const long MaxCount = int.MaxValue;
+    private const long MaxEpoch = long.MaxValue / 2;
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(10)]
+    public void Epochs_that_are_raised_in_several_steps_do_not_exclude_a_server(int stepCount)
+    {
+        var cluster = new ScriptedCluster();
+        cluster.Start(0, 1, 2);
+        cluster.Execute(0, "create a");
+        cluster.Kill(1);
+        cluster.Kill(2);
+        cluster.Run(seconds: 2);
+        for (var step = 1; step <= stepCount; step++)
+        {
+            var epoch = step * (uint.MaxValue - 1L);
+            cluster.Deliver(1, 0, new FollowerInfo(new Rank(1, default), SessionId: 7, epoch, 0, 0));
+            cluster.Run(seconds: 2);
+            Assert.Contains((0, 1, new NewEpoch(epoch + 1)), cluster.Sent);
+        }
+
+        cluster.Kill(0);
+        cluster.Start(1, 2);
+        cluster.Execute(1, "create b");
+        cluster.Start(0);
+        cluster.Run(seconds: 3 * stepCount);
+        Assert.Contains("ALREADY EXISTS", cluster.Execute(0, "create b"));
+
+        // An empty server can still join, although the epoch is now far ahead of its own.
+        cluster.Kill(1, losesDisk: true);
+        cluster.Start(1);
+        cluster.Run(seconds: 2 * stepCount);
+        Assert.Contains("ALREADY EXISTS", cluster.Execute(1, "create b"));
+    }
+
+    [Fact]
+    public void A_follower_does_not_let_a_replay_replace_what_it_has_committed()
+    {
+        var cluster = new ScriptedCluster();
+        cluster.Start(0, 1, 2);
+        cluster.Execute(0, "create a");
+        cluster.Kill(0);
+
+        cluster.Rewrite = message =>
+            message switch
+            {
+                HistoryReplay => new HistoryReplay(KeptCount: 0),
+                NewLeader proposal => proposal with { CommittedCount = 0 },
+                _ => message,
+            };
+        cluster.Start(0);
+
+        Assert.Contains("READING", cluster.Execute(0, "read a"));
+    }
+
+    /// <summary>Replaces one element in all messages of a kind for a while, and then expects a full recovery.</summary>
+    /// <remarks>
+    /// The elements are numbered from 0, which is the kind. The sender's number is left out, because the host checks
+    /// it. Two values of a leader cannot be told from true ones and are left out too, namely a moderately higher epoch
+    /// in <c>new_leader</c> and the request ID of a transaction that the follower logs.
+    /// </remarks>
+    [Theory]
+    [InlineData("election", MaxEpoch, 2, 3, 4)]
+    [InlineData("higher_id", MaxEpoch, 2, 3, 4)]
+    [InlineData("lower_id", MaxEpoch, 2, 3, 4)]
+    [InlineData("coordinator", MaxEpoch, 2, 3, 4, 5)]
+    [InlineData("follower_info", MaxEpoch, 2, 3, 4, 5, 7)]
+    [InlineData("follower_info", MaxCount, 5, 6)]
+    [InlineData("leader_info", MaxEpoch, 1)]
+    [InlineData("new_epoch", MaxEpoch, 1)]
+    [InlineData("new_epoch", MaxCount, 1)]
+    [InlineData("history_replay", MaxCount, 1)]
+    [InlineData("new_leader", MaxEpoch, 1)]
+    [InlineData("new_leader", MaxCount, 2)]
+    [InlineData("new_leader_commit", MaxEpoch, 1)]
+    [InlineData("transaction_request", MaxCount, 4, 5)]
+    [InlineData("transaction_proposal", MaxEpoch, 2, 3)]
+    [InlineData("transaction_proposal", MaxCount, 4)]
+    [InlineData("transaction_acknowledge", MaxCount, 2, 3, 4, 5)]
+    [InlineData("transaction_commit", MaxEpoch, 2, 3)]
+    [InlineData("transaction_commit", MaxCount, 4)]
+    [InlineData("heartbeat", MaxEpoch, 1)]
+    [InlineData("heartbeat_acknowledge", MaxEpoch, 1)]
+    public void An_absurd_number_in_any_message_has_no_lasting_effect(string kind, long value, params int[] elements)
+    {
+        foreach (var element in elements)
+        {
+            var cluster = new ScriptedCluster();
+            cluster.Start(0, 1, 2);
+            cluster.Execute(0, "create a");
+            cluster.Kill(0);
+            cluster.Execute(1, "append a x");
+
+            var forgedCount = 0;
+            cluster.Rewrite = message =>
+            {
+                var fields = Base64Message.Decode(PeerProtocol.Format(message))!;
+                if (fields[0] != kind)
+                {
+                    return message;
+                }
+
+                forgedCount++;
+                fields[element] = $"{value}";
+                return PeerProtocol.Parse(Base64Message.Encode(fields));
+            };
+            cluster.Start(0);
+            cluster.Execute(0, "create b");
+            cluster.Kill(2);
+            cluster.Execute(0, "create c");
+            cluster.Start(2);
+            Assert.NotEqual(0, forgedCount);
+
+            cluster.Rewrite = message => message;
+            cluster.Run(seconds: 10);
+            for (var server = 0; server < 3; server++)
+            {
+                var response = cluster.Execute(server, "create a");
+                Assert.True(response.Contains("ALREADY EXISTS"), $"Element {element}, server {server}: {response}");
+                Assert.Equal("SERVER: READING FILE 'a':\nx\n", cluster.Execute(server, "read a"));
+            }
+        }
+    }
+}
