@@ -22,7 +22,13 @@ internal static class PeerProtocol
             Election election => ["election", .. Elements(election.Sender)],
             HigherId answer => ["higher_id", .. Elements(answer.Sender)],
             LowerId answer => ["lower_id", .. Elements(answer.Sender)],
-            Coordinator winner => ["coordinator", .. Elements(winner.Sender), winner.IsEstablished ? 1 : 0],
+            Coordinator winner =>
+            [
+                "coordinator",
+                .. Elements(winner.Sender),
+                winner.IsEstablished ? 1 : 0,
+                winner.Token,
+            ],
             FollowerInfo info =>
             [
                 "follower_info",
@@ -31,6 +37,7 @@ internal static class PeerProtocol
                 info.AcceptedEpoch,
                 info.CommittedCount,
                 info.Checksum,
+                info.Token,
             ],
             LeaderInfo info => ["leader_info", info.SessionId],
             HistoryConflict => ["history_conflict"],
@@ -69,14 +76,16 @@ internal static class PeerProtocol
         Base64Message.Decode(line) switch
         {
             ["election" or "higher_id" or "lower_id", _, _, _, ..] fields => ParseElectionMessage(fields),
-            ["coordinator", _, _, _, _, ..] fields => ParseElectionMessage(fields),
-            ["follower_info", .. var rank, var session, var accepted, var committed, var checksum] => new FollowerInfo(
-                ParseRank(rank),
-                Parse<long>(session),
-                ParseNumber(accepted),
-                Parse<int>(committed),
-                Parse<ulong>(checksum)
-            ),
+            ["coordinator", _, _, _, _, _, ..] fields => ParseElectionMessage(fields),
+            ["follower_info", .. var rank, var session, var accepted, var committed, var checksum, var token] =>
+                new FollowerInfo(
+                    ParseRank(rank),
+                    Parse<long>(session),
+                    ParseNumber(accepted),
+                    Parse<int>(committed),
+                    Parse<ulong>(checksum),
+                    Parse<long>(token)
+                ),
             ["leader_info", var session] => new LeaderInfo(Parse<long>(session)),
             ["history_conflict"] => new HistoryConflict(),
             ["new_epoch", var epoch] => new NewEpoch(ParseNumber(epoch)),
@@ -118,9 +127,9 @@ internal static class PeerProtocol
             "election" => new Election(rank),
             "higher_id" => new HigherId(rank),
             "lower_id" => new LowerId(rank),
-            _ => new Coordinator(rank, IsEstablished: fields[4] == "1"),
+            _ => new Coordinator(rank, IsEstablished: fields[4] == "1", Token: Parse<long>(fields[5])),
         };
-        var remaining = message is Coordinator ? fields[5..] : fields[4..];
+        var remaining = message is Coordinator ? fields[6..] : fields[4..];
         return remaining switch
         {
             [] => message,

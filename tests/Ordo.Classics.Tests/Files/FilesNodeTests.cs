@@ -16,7 +16,10 @@ public sealed class FilesNodeTests
         Assert.Contains((0, 2, new Election(new Rank(0, default))), _cluster.Sent);
         Assert.Contains((2, 0, new HigherId(new Rank(2, default))), _cluster.Sent);
         Assert.Contains((0, 2, new LowerId(new Rank(0, default))), _cluster.Sent);
-        Assert.Contains((2, 0, new Coordinator(new Rank(2, default), IsEstablished: false)), _cluster.Sent);
+        Assert.Contains(
+            (2, 0, new Coordinator(new Rank(2, default), IsEstablished: false, _cluster.TokenOf(2))),
+            _cluster.Sent
+        );
     }
 
     [Fact]
@@ -57,9 +60,10 @@ public sealed class FilesNodeTests
     public void A_leader_resigns_if_a_follower_has_a_more_recent_history()
     {
         _cluster.Start(2);
+        var token = _cluster.TokenOf(2);
         _cluster.Sent.Clear();
 
-        _cluster.Deliver(0, 2, new FollowerInfo(new Rank(0, new Zxid(1, 5)), 1, AcceptedEpoch: 1, 0, 0));
+        _cluster.Deliver(0, 2, new FollowerInfo(new Rank(0, new Zxid(1, 5)), 1, AcceptedEpoch: 1, 0, 0, token));
         _cluster.Run(seconds: 0.1);
 
         Assert.DoesNotContain(_cluster.Sent, sent => sent.Message is NewEpoch);
@@ -131,10 +135,11 @@ public sealed class FilesNodeTests
     {
         _cluster.Start(0, 1, 2);
         _cluster.Drops = (from, to, _) => from == 2 || to == 2;
+        var token = _cluster.TokenOf(2);
         _cluster.Sent.Clear();
 
         // Server 2 still believes that it leads. For all it knows, server 1 helped to elect another leader.
-        _cluster.Deliver(1, 2, new FollowerInfo(new Rank(1, default), 1, AcceptedEpoch: 0, 0, 0));
+        _cluster.Deliver(1, 2, new FollowerInfo(new Rank(1, default), 1, AcceptedEpoch: 0, 0, 0, token));
         _cluster.Deliver(1, 2, new HeartbeatAcknowledge(1));
         _cluster.Run(seconds: 2);
 

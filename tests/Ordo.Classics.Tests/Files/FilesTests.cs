@@ -189,7 +189,7 @@ public sealed class FilesTests : IAsyncDisposable
             peer,
             @"own server port: election\|2\|0\|0",
             @"own server port: higher_id\|2\|\d+\|\d+",
-            @"own server port: coordinator\|2\|0\|0\|0",
+            @"own server port: coordinator\|2\|0\|0\|0\|\d+",
             @"other leader port: leader_info\|77",
             @"other leader port: new_epoch\|1",
             @"other leader port: new_leader\|\d+\|0",
@@ -211,7 +211,7 @@ public sealed class FilesTests : IAsyncDisposable
         );
         await ReceivedAsync(
             peer,
-            @"own leader port: follower_info\|0\|0\|0\|\d+\|0\|0\|0",
+            @"own leader port: follower_info\|0\|0\|0\|\d+\|0\|0\|0\|55",
             @"own leader port: new_leader_acknowledge",
             @"own leader port: transaction_request\|create a\|\|\|0\|\d+"
         );
@@ -228,10 +228,14 @@ public sealed class FilesTests : IAsyncDisposable
             new string('\0', 300_000),
             "POST / HTTP/1.1\r\nHost: localhost\r\n\r\n",
             Lines("election|99|0|0"),
-            Lines($"election|2|{huge}|{huge}", $"higher_id|2|{huge}|0", $"coordinator|2|{huge}|{huge}|1"),
-            Lines($"follower_info|2|{huge}|{huge}|1|{huge}|2147483647|0"),
-            Lines("follower_info|2|0|0|1|1|2147483647|0", "new_leader_acknowledge", $"heartbeat_acknowledge|{huge}"),
-            Lines("follower_info|2|0|0|1|1|0|0", $"transaction_acknowledge|create x|1|{huge}|0|0", $"new_epoch|{huge}"),
+            Lines($"election|2|{huge}|{huge}", $"higher_id|2|{huge}|0", $"coordinator|2|{huge}|{huge}|1|1"),
+            Lines($"follower_info|2|{huge}|{huge}|1|{huge}|2147483647|0|1"),
+            Lines("follower_info|2|0|0|1|1|2147483647|0|1", "new_leader_acknowledge", $"heartbeat_acknowledge|{huge}"),
+            Lines(
+                "follower_info|2|0|0|1|1|0|0|1",
+                $"transaction_acknowledge|create x|1|{huge}|0|0",
+                $"new_epoch|{huge}"
+            ),
             Lines([.. Enumerable.Repeat("election|2|0|0", 5000)]),
         ];
         List<TcpClient> connections = [];

@@ -10,6 +10,27 @@ public sealed class ForgedMessageTests
     private const long MaxCount = int.MaxValue;
     private const long MaxEpoch = long.MaxValue / 2;
 
+    [Fact]
+    public void A_follower_that_did_not_receive_the_announcement_cannot_complete_a_quorum()
+    {
+        var cluster = new ScriptedCluster();
+        cluster.Start(0, 1, 2);
+        cluster.Execute(0, "create a");
+        cluster.Kill(1);
+        cluster.Kill(2);
+        cluster.Run(seconds: 2);
+
+        // If server 0 adopted this epoch, its outdated history would outrank that of the others.
+        cluster.Deliver(1, 0, new FollowerInfo(new Rank(1, default), SessionId: 7, AcceptedEpoch: 99, 0, 0, Token: 7));
+        cluster.Deliver(1, 0, new EpochAcknowledge());
+        cluster.Kill(0);
+        cluster.Start(1, 2);
+        cluster.Execute(1, "create b");
+        cluster.Start(0);
+
+        Assert.Contains("ALREADY EXISTS", cluster.Execute(0, "create b"));
+    }
+
     [Theory]
     [InlineData(2)]
     [InlineData(10)]
@@ -24,7 +45,11 @@ public sealed class ForgedMessageTests
         for (var step = 1; step <= stepCount; step++)
         {
             var epoch = step * (uint.MaxValue - 1L);
-            cluster.Deliver(1, 0, new FollowerInfo(new Rank(1, default), SessionId: 7, epoch, 0, 0));
+            cluster.Deliver(
+                1,
+                0,
+                new FollowerInfo(new Rank(1, default), SessionId: 7, epoch, 0, 0, cluster.TokenOf(0))
+            );
             cluster.Run(seconds: 2);
             Assert.Contains((0, 1, new NewEpoch(epoch + 1)), cluster.Sent);
         }
@@ -73,8 +98,8 @@ public sealed class ForgedMessageTests
     [InlineData("election", MaxEpoch, 2, 3, 4)]
     [InlineData("higher_id", MaxEpoch, 2, 3, 4)]
     [InlineData("lower_id", MaxEpoch, 2, 3, 4)]
-    [InlineData("coordinator", MaxEpoch, 2, 3, 4, 5)]
-    [InlineData("follower_info", MaxEpoch, 2, 3, 4, 5, 7)]
+    [InlineData("coordinator", MaxEpoch, 2, 3, 4, 5, 6)]
+    [InlineData("follower_info", MaxEpoch, 2, 3, 4, 5, 7, 8)]
     [InlineData("follower_info", MaxCount, 5, 6)]
     [InlineData("leader_info", MaxEpoch, 1)]
     [InlineData("new_epoch", MaxEpoch, 1)]

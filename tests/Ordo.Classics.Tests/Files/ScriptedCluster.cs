@@ -43,6 +43,10 @@ internal sealed class ScriptedCluster
     public static FileCommand Parse(string line) =>
         FileCommand.TryParse(line, out var command) ? command : throw new ArgumentException(line);
 
+    /// <summary>The token that a server has announced last.</summary>
+    public long TokenOf(int server) =>
+        Sent.Where(sent => sent.From == server).Select(sent => sent.Message).OfType<Coordinator>().Last().Token;
+
     public void Start(params int[] servers)
     {
         foreach (var server in servers)

@@ -51,24 +51,24 @@ def elect(connection):
         with socket.create_connection(("127.0.0.1", other_server_port)) as other:
             if message[0] == "election" and role == "leader":
                 send(other, "higher_id", number, 1000, 0)
-                send(other, "coordinator", number, 1000, 0, 1)
+                send(other, "coordinator", number, 1000, 0, 1, 55)
             elif message[0] == "election":
                 send(other, "lower_id", number, 0, 0)
                 send(other, "election", number, 0, 0)
             elif message[0] == "coordinator" and role == "leader":
-                send(other, "coordinator", number, 1000, 0, 1)
+                send(other, "coordinator", number, 1000, 0, 1, 55)
             elif message[0] == "coordinator":
-                in_background(follow)
+                in_background(follow, message[5])
 
 
-def follow():
+def follow(token):
     global accepted_epoch
     if not session_lock.acquire(blocking=False):
         return
     try:
         with socket.create_connection(("127.0.0.1", other_leader_port)) as leader:
             leader.settimeout(2)
-            send(leader, "follower_info", number, 0, 0, 77, accepted_epoch, 0, 0)
+            send(leader, "follower_info", number, 0, 0, 77, accepted_epoch, 0, 0, token)
             for kind, *fields in receive(leader, "other leader port"):
                 if kind == "heartbeat":
                     send(leader, "heartbeat_acknowledge", *fields)

@@ -66,6 +66,9 @@ internal sealed class BullyElection(NodeContext context, History history)
     /// <summary>The winner, or null during an election.</summary>
     public int? Leader => _coordinator?.Sender.Server;
 
+    /// <summary>The winner's announcement, or null during an election.</summary>
+    public Coordinator? Announcement => _coordinator;
+
     public Instant NextTick { get; private set; } = Instant.Forever;
 
     private Rank OwnRank => new(context.Self, history.Position);
@@ -89,7 +92,7 @@ internal sealed class BullyElection(NodeContext context, History history)
     }
 
     /// <summary>Notifies a server that this one has won.</summary>
-    public void Announce(int server) => Send(server, new Coordinator(OwnRank, IsEstablished));
+    public void Announce(int server) => Send(server, new Coordinator(OwnRank, IsEstablished, context.Token));
 
     public void Receive(ElectionMessage message)
     {
@@ -229,7 +232,7 @@ internal sealed class BullyElection(NodeContext context, History history)
     private void Win()
     {
         context.Print($"This server won the election: {_lowerIdCount} servers answered lower_id and none higher_id");
-        Decide(new Coordinator(OwnRank, IsEstablished: false));
+        Decide(new Coordinator(OwnRank, IsEstablished: false, context.Token));
         foreach (var peer in context.Peers)
         {
             Announce(peer);

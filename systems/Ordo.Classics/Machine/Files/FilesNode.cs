@@ -6,8 +6,8 @@ namespace Ordo.Classics.Machine.Files;
 /// <param name="Self">The number of this server.</param>
 /// <param name="Servers">The numbers of all servers.</param>
 /// <param name="FirstId">
-/// A large random number, drawn at every start. Request IDs and session IDs count up from it, so they differ from those
-/// of other servers and of earlier runs without being stored.
+/// A large random number, drawn at every start. It is the server's token. Request IDs and session IDs count up from it,
+/// so they differ from those of other servers and of earlier runs without being stored.
 /// </param>
 internal sealed record FilesNodeOptions(int Self, IReadOnlyList<int> Servers, long FirstId)
 {
@@ -50,11 +50,11 @@ internal sealed class FilesNode : INode<Message>
     public FilesNode(FilesNodeOptions options, IReadOnlyList<byte[]> records)
     {
         _options = options;
-        _context = new NodeContext(options.Self, options.Servers);
+        _context = new NodeContext(options.Self, options.Servers, token: options.FirstId);
         _history = new History(_context, records);
         _election = new BullyElection(_context, _history);
         _epochLimit = new EpochLimit(_context, _history);
-        _nextId = options.FirstId;
+        _nextId = options.FirstId + 1;
     }
 
     /// <summary>Whether this server can start from a history file.</summary>
@@ -204,8 +204,8 @@ internal sealed class FilesNode : INode<Message>
             _election.Leader == _context.Self
                 ? new ZabLeader(_context, _history, _epochLimit, _options.ReplayWindowBytes)
                 : null;
-        _follower = _election.Leader is { } leader
-            ? new ZabFollower(_context, _history, _epochLimit, leader, sessionId: _nextId++)
+        _follower = _election.Announcement is { } winner
+            ? new ZabFollower(_context, _history, _epochLimit, winner, sessionId: _nextId++)
             : null;
         _follower?.Start();
     }

@@ -19,8 +19,11 @@ internal sealed record HigherId(Rank Sender) : ElectionMessage(Sender);
 /// <summary>Answers an election: the sender ranks lower than the candidate.</summary>
 internal sealed record LowerId(Rank Sender) : ElectionMessage(Sender);
 
-/// <summary>Announces that the sender has won, and whether a quorum already follows it.</summary>
-internal sealed record Coordinator(Rank Sender, bool IsEstablished) : ElectionMessage(Sender);
+/// <summary>Announces that the sender has won.</summary>
+/// <param name="Sender">The winner.</param>
+/// <param name="IsEstablished">Whether a quorum already follows it.</param>
+/// <param name="Token">The winner's <see cref="NodeContext.Token"/>.</param>
+internal sealed record Coordinator(Rank Sender, bool IsEstablished, long Token) : ElectionMessage(Sender);
 
 /// <summary>
 /// A message from a follower to the leader. It travels on the follower's connection to the leader port.
@@ -33,8 +36,15 @@ internal abstract record FollowerMessage : Message;
 /// <param name="AcceptedEpoch">The last epoch that the follower has accepted, or 0.</param>
 /// <param name="CommittedCount">The number of transactions that the follower has committed.</param>
 /// <param name="Checksum">The checksum of those transactions.</param>
-internal sealed record FollowerInfo(Rank Sender, long SessionId, long AcceptedEpoch, int CommittedCount, ulong Checksum)
-    : FollowerMessage;
+/// <param name="Token">The token from the leader's <see cref="Coordinator"/> message.</param>
+internal sealed record FollowerInfo(
+    Rank Sender,
+    long SessionId,
+    long AcceptedEpoch,
+    int CommittedCount,
+    ulong Checksum,
+    long Token
+) : FollowerMessage;
 
 /// <summary>Promises to accept nothing from an earlier epoch. This is ACK-E in the paper.</summary>
 internal sealed record EpochAcknowledge : FollowerMessage;

@@ -7,9 +7,18 @@ namespace Ordo.Classics.Machine.Files;
 /// </summary>
 /// <param name="self">The number of this server.</param>
 /// <param name="servers">The numbers of all configured servers.</param>
-internal sealed class NodeContext(int self, IReadOnlyList<int> servers)
+/// <param name="token">A random number that is drawn at every start.</param>
+internal sealed class NodeContext(int self, IReadOnlyList<int> servers, long token)
 {
     public int Self => self;
+
+    /// <summary>The number that a follower must present to this server when it leads.</summary>
+    /// <remarks>
+    /// Anyone can connect to the leader port and claim to be a server. A false follower could complete a quorum, and
+    /// give the leader an epoch that no real quorum has accepted. The token is sent only to the configured server
+    /// ports, so a follower that knows it listens on one of them.
+    /// </remarks>
+    public long Token => token;
 
     public IReadOnlyList<int> Peers { get; } = [.. servers.Where(server => server != self)];
 

@@ -188,13 +188,18 @@ internal sealed class ZabLeader
 
     private void OnFollowerInfo(int server, FollowerInfo info)
     {
+        OnDisconnected(server); // A new connection ends the previous session.
+        if (info.Token != _context.Token)
+        {
+            return; // The message is forged, or it answers an announcement from before this server's restart.
+        }
+
         if (!_epochLimit.TryAllow(info.AcceptedEpoch))
         {
             _context.Print($"LEADER: Ignoring server {server} for now, because its epoch is too far ahead");
             return;
         }
 
-        OnDisconnected(server); // A new session ends the previous one.
         var session = new Session(server, info, _heartbeatNumber) { LastSeenAt = _context.Now };
         _sessions[server] = session;
         _context.Send(server, new LeaderInfo(info.SessionId));
@@ -508,7 +513,7 @@ internal sealed class ZabFollower(
     NodeContext context,
     History history,
     EpochLimit epochLimit,
-    int leader,
+    Coordinator winner,
     long sessionId
 )
 {
@@ -528,7 +533,7 @@ internal sealed class ZabFollower(
         Broadcast,
     }
 
-    public int Leader => leader;
+    public int Leader => winner.Sender.Server;
 
     /// <summary>Whether the leader is established and accepts requests from this follower.</summary>
     public bool IsReady => _phase == Phase.Broadcast;
@@ -536,7 +541,7 @@ internal sealed class ZabFollower(
     /// <summary>Why this server must stop following the leader, or null.</summary>
     public string? FailureReason { get; private set; }
 
-    public Instant NextTick => leader == context.Self ? Instant.Forever : _lastSeenAt + Timeout;
+    public Instant NextTick => Leader == context.Self ? Instant.Forever : _lastSeenAt + Timeout;
 
     private TimeSpan Timeout =>
         _phase switch
@@ -550,7 +555,7 @@ internal sealed class ZabFollower(
     {
         var rank = new Rank(context.Self, history.Position);
         var checksum = history.ChecksumOf(history.CommittedCount)!.Value;
-        Send(new FollowerInfo(rank, sessionId, history.AcceptedEpoch, history.CommittedCount, checksum));
+        Send(new FollowerInfo(rank, sessionId, history.AcceptedEpoch, history.CommittedCount, checksum, winner.Token));
     }
 
     public void Request(FileCommand command, long requestId) =>
@@ -579,7 +584,7 @@ internal sealed class ZabFollower(
 
             // Phase 1: discovery.
             case (Phase.Discovery, HistoryConflict):
-                context.Print($"FOLLOWER: ERROR: Leader {leader} has a different history. {History.ConflictAdvice}");
+                context.Print($"FOLLOWER: ERROR: Leader {Leader} has a different history. {History.ConflictAdvice}");
                 _phase = Phase.Rejected;
                 break;
             case (Phase.Discovery, NewEpoch proposal) when proposal.Epoch > history.AcceptedEpoch:
@@ -602,8 +607,8 @@ internal sealed class ZabFollower(
                 OnNewLeader(proposal);
                 break;
             case (Phase.Synchronized, NewLeaderCommit):
-                context.Print(leader == context.Self ? "I AM THE LEADER" : "I AM NOT THE LEADER");
-                context.Print($"FOLLOWER: New leader is {leader}");
+                context.Print(Leader == context.Self ? "I AM THE LEADER" : "I AM NOT THE LEADER");
+                context.Print($"FOLLOWER: New leader is {Leader}");
                 _phase = Phase.Broadcast;
                 break;
 
@@ -630,7 +635,7 @@ internal sealed class ZabFollower(
         }
     }
 
-    private bool IsPlausible(long epoch) => leader == context.Self || epochLimit.TryAllow(epoch);
+    private bool IsPlausible(long epoch) => Leader == context.Self || epochLimit.TryAllow(epoch);
 
     /// <summary>A replay may replace an imported history, but nothing that was committed in a cluster.</summary>
     private bool MayKeepOnly(int count) => count == history.CommittedCount || (count == 0 && history.CurrentEpoch == 0);
@@ -672,5 +677,5 @@ internal sealed class ZabFollower(
         }
     }
 
-    private void Send(FollowerMessage message) => context.Send(leader, message);
+    private void Send(FollowerMessage message) => context.Send(Leader, message);
 }
