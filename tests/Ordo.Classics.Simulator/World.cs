@@ -217,7 +217,7 @@ internal sealed class World<TMessage>(
         After(random.Chance(0.5) ? Milliseconds(1, 200) : Milliseconds(200, 4000), () => Start(number));
     }
 
-    /// <summary>A killed process closes its connections. After a power failure, the peers notice nothing at first.</summary>
+    /// <summary>A killed process closes its connections. After a power failure, no peer notices at first.</summary>
     private void Kill(int number)
     {
         var isSilent = random.Chance(0.3);

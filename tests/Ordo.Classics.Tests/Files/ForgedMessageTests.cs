@@ -91,7 +91,7 @@ public sealed class ForgedMessageTests
     /// <summary>Replaces one element in all messages of a kind for a while, and then expects a full recovery.</summary>
     /// <remarks>
     /// The elements are numbered from 0, which is the kind. The sender's number is left out, because the host checks
-    /// it. Two values of a leader cannot be told from true ones and are left out too, namely a moderately higher epoch
+    /// it. Two false values of a leader cannot be detected and are left out too, namely a moderately higher epoch
     /// in <c>new_leader</c> and the request ID of a transaction that the follower logs.
     /// </remarks>
     [Theory]

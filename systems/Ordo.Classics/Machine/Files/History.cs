@@ -60,7 +60,7 @@ internal sealed class History
 
     public int CommittedCount { get; private set; }
 
-    /// <summary>Identifies the cluster in which this server has committed transactions, or is 0 if it has not.</summary>
+    /// <summary>Identifies the cluster in which this server has committed transactions, or is 0.</summary>
     /// <remarks>
     /// It is the request ID of the first committed transaction that came from a client and not from an imported file.
     /// That number is random, and all servers of a cluster agree on it as they do on every committed transaction. An ID
