@@ -22,7 +22,13 @@ internal static class PeerProtocol
             Election election => ["election", .. Elements(election.Sender)],
             HigherId answer => ["higher_id", .. Elements(answer.Sender)],
             LowerId answer => ["lower_id", .. Elements(answer.Sender)],
-            Coordinator winner => ["coordinator", .. Elements(winner.Sender), winner.IsEstablished ? 1 : 0],
+            Coordinator winner =>
+            [
+                "coordinator",
+                .. Elements(winner.Sender),
+                winner.IsEstablished ? 1 : 0,
+                winner.Token,
+            ],
             FollowerInfo info =>
             [
                 "follower_info",
@@ -31,8 +37,10 @@ internal static class PeerProtocol
                 info.AcceptedEpoch,
                 info.CommittedCount,
                 info.Checksum,
+                info.Token,
             ],
             LeaderInfo info => ["leader_info", info.SessionId],
+            HistoryConflict => ["history_conflict"],
             NewEpoch proposal => ["new_epoch", proposal.Epoch],
             EpochAcknowledge => ["epoch_acknowledge"],
             HistoryReplay replay => ["history_replay", replay.KeptCount],
@@ -55,6 +63,11 @@ internal static class PeerProtocol
             HeartbeatAcknowledge acknowledge => ["heartbeat_acknowledge", acknowledge.Number],
             _ => throw new UnreachableException($"{message.GetType().Name} is not sent between servers."),
         };
+        if (message is ElectionMessage { ClusterId: not 0 and var clusterId })
+        {
+            elements = [.. elements, clusterId];
+        }
+
         return Base64Message.Encode(elements.Select(element => $"{element}")) + '\n';
     }
 
@@ -62,18 +75,19 @@ internal static class PeerProtocol
     public static Message Parse(string line) =>
         Base64Message.Decode(line) switch
         {
-            ["election", .. var rank] => new Election(ParseRank(rank)),
-            ["higher_id", .. var rank] => new HigherId(ParseRank(rank)),
-            ["lower_id", .. var rank] => new LowerId(ParseRank(rank)),
-            ["coordinator", .. var rank, var established] => new Coordinator(ParseRank(rank), established == "1"),
-            ["follower_info", .. var rank, var session, var accepted, var committed, var checksum] => new FollowerInfo(
-                ParseRank(rank),
-                Parse<long>(session),
-                ParseNumber(accepted),
-                Parse<int>(committed),
-                Parse<ulong>(checksum)
-            ),
+            ["election" or "higher_id" or "lower_id", _, _, _, ..] fields => ParseElectionMessage(fields),
+            ["coordinator", _, _, _, _, _, ..] fields => ParseElectionMessage(fields),
+            ["follower_info", .. var rank, var session, var accepted, var committed, var checksum, var token] =>
+                new FollowerInfo(
+                    ParseRank(rank),
+                    Parse<long>(session),
+                    ParseNumber(accepted),
+                    Parse<int>(committed),
+                    Parse<ulong>(checksum),
+                    Parse<long>(token)
+                ),
             ["leader_info", var session] => new LeaderInfo(Parse<long>(session)),
+            ["history_conflict"] => new HistoryConflict(),
             ["new_epoch", var epoch] => new NewEpoch(ParseNumber(epoch)),
             ["epoch_acknowledge"] => new EpochAcknowledge(),
             ["history_replay", var kept] => new HistoryReplay(Parse<int>(kept)),
@@ -103,6 +117,26 @@ internal static class PeerProtocol
             transaction.Origin,
             transaction.RequestId,
         ];
+
+    /// <summary>The cluster ID is an optional last element. Without it, an election has the original bytes.</summary>
+    private static ElectionMessage ParseElectionMessage(string[] fields)
+    {
+        var rank = ParseRank(fields[1..4]);
+        ElectionMessage message = fields[0] switch
+        {
+            "election" => new Election(rank),
+            "higher_id" => new HigherId(rank),
+            "lower_id" => new LowerId(rank),
+            _ => new Coordinator(rank, IsEstablished: fields[4] == "1", Token: Parse<long>(fields[5])),
+        };
+        var remaining = message is Coordinator ? fields[6..] : fields[4..];
+        return remaining switch
+        {
+            [] => message,
+            [var clusterId] => message with { ClusterId = Parse<long>(clusterId) },
+            _ => throw new FormatException("An election message has too many elements."),
+        };
+    }
 
     private static Rank ParseRank(string[] fields) =>
         fields is [var server, var epoch, var counter]

@@ -70,8 +70,10 @@ public sealed class FilesTests : IAsyncDisposable
         await CreateAsync(survivors[0], "b");
         await HistoriesAreEqualAsync(survivors);
 
-        // The server is given its own history file, which is out of date.
+        // The server is given its own history file, which is out of date and ends in the middle of a line.
+        File.AppendAllText(_folder[$"server_{leader}.history"], "append a tw");
         Launch(leader, $"server_{leader}.history");
+        await _servers[leader]!.LineAsync(line => line.Contains("history file is not used", StringComparison.Ordinal));
         await _servers[leader]!.LineAsync(IsLeaderLine);
         await HistoriesAreEqualAsync(0, 1, 2);
         Assert.Equal(
@@ -108,7 +110,7 @@ public sealed class FilesTests : IAsyncDisposable
         await SendAsync(0, "create a", "append a one");
         await HistoriesAreEqualAsync(0, 1, 2);
         await Task.WhenAll(_servers.Select(server => server!.KillAsync()));
-        Directory.Delete(_folder["ordo-data/files/server-2"], recursive: true);
+        DeleteDataDirectories(2);
 
         await StartAsync(0);
         Assert.Equal(
@@ -119,6 +121,30 @@ public sealed class FilesTests : IAsyncDisposable
         await StartAsync(1, 2);
         Assert.Equal([@"""SERVER: READING FILE 'a':\none\n"""], await SendAsync(2, "read a"));
         Assert.Equal(HistoryOf(0), File.ReadAllText(_folder["server_2.history.old1"]));
+    }
+
+    [Fact]
+    public async Task A_server_that_missed_a_new_cluster_keeps_its_files_and_they_can_be_restored()
+    {
+        await StartAsync(0, 1, 2);
+        await CreateAsync(2, "old");
+        await Task.WhenAll(_servers.Select(server => server!.KillAsync()));
+        DeleteDataDirectories(0, 1);
+        await StartAsync(0, 1);
+        await CreateAsync(0, "new");
+        await CreateAsync(0, "newer");
+
+        Launch(2);
+        await _servers[2]!.LineAsync(line => line.Contains("belongs to another cluster", StringComparison.Ordinal));
+        Assert.Contains("READING", await SendDirectlyAsync(2, "read old"));
+
+        // These are the steps that the message gives.
+        File.Copy(_folder["server_2.history"], _folder["chosen.history"]);
+        await Task.WhenAll(_servers.Select(server => server!.KillAsync()));
+        DeleteDataDirectories(0, 1, 2);
+        Array.ForEach([0, 1, 2], server => Launch(server, "chosen.history"));
+        await _servers[0]!.LineAsync(IsLeaderLine);
+        Assert.Contains("READING", await SendDirectlyAsync(0, "read old"));
     }
 
     [Fact]
@@ -163,7 +189,7 @@ public sealed class FilesTests : IAsyncDisposable
             peer,
             @"own server port: election\|2\|0\|0",
             @"own server port: higher_id\|2\|\d+\|\d+",
-            @"own server port: coordinator\|2\|0\|0\|0",
+            @"own server port: coordinator\|2\|0\|0\|0\|\d+",
             @"other leader port: leader_info\|77",
             @"other leader port: new_epoch\|1",
             @"other leader port: new_leader\|\d+\|0",
@@ -185,7 +211,7 @@ public sealed class FilesTests : IAsyncDisposable
         );
         await ReceivedAsync(
             peer,
-            @"own leader port: follower_info\|0\|0\|0\|\d+\|0\|0\|0",
+            @"own leader port: follower_info\|0\|0\|0\|\d+\|0\|0\|0\|55",
             @"own leader port: new_leader_acknowledge",
             @"own leader port: transaction_request\|create a\|\|\|0\|\d+"
         );
@@ -202,10 +228,14 @@ public sealed class FilesTests : IAsyncDisposable
             new string('\0', 300_000),
             "POST / HTTP/1.1\r\nHost: localhost\r\n\r\n",
             Lines("election|99|0|0"),
-            Lines($"election|2|{huge}|{huge}", $"higher_id|2|{huge}|0", $"coordinator|2|{huge}|{huge}|1"),
-            Lines($"follower_info|2|{huge}|{huge}|1|{huge}|2147483647|0"),
-            Lines("follower_info|2|0|0|1|1|2147483647|0", "new_leader_acknowledge", $"heartbeat_acknowledge|{huge}"),
-            Lines("follower_info|2|0|0|1|1|0|0", $"transaction_acknowledge|create x|1|{huge}|0|0", $"new_epoch|{huge}"),
+            Lines($"election|2|{huge}|{huge}", $"higher_id|2|{huge}|0", $"coordinator|2|{huge}|{huge}|1|1"),
+            Lines($"follower_info|2|{huge}|{huge}|1|{huge}|2147483647|0|1"),
+            Lines("follower_info|2|0|0|1|1|2147483647|0|1", "new_leader_acknowledge", $"heartbeat_acknowledge|{huge}"),
+            Lines(
+                "follower_info|2|0|0|1|1|0|0|1",
+                $"transaction_acknowledge|create x|1|{huge}|0|0",
+                $"new_epoch|{huge}"
+            ),
             Lines([.. Enumerable.Repeat("election|2|0|0", 5000)]),
         ];
         List<TcpClient> connections = [];
@@ -315,7 +345,8 @@ public sealed class FilesTests : IAsyncDisposable
 
     [Theory]
     [InlineData("has no server '7', only 0, 1, 2", "7", "servers.config")]
-    [InlineData("missing.config", "0", "missing.config")]
+    [InlineData("no configuration file missing.config. Correct the path, or create", "0", "missing.config")]
+    [InlineData("no history file missing.history. Correct the path, or omit", "0", "servers.config", "missing.history")]
     [InlineData("line 1 is 'rubbish'; expected: <command> <epoch> <counter>", "0", "servers.config", "wrong.history")]
     [InlineData("line 2: (1,0) follows (1,1)", "0", "servers.config", "unsorted.history")]
     [InlineData("needs its number and the file that names all servers", "0")]
@@ -354,6 +385,14 @@ public sealed class FilesTests : IAsyncDisposable
     private int ClientPort(int server) => ServerPort(server) + 2;
 
     private string HistoryOf(int server) => File.ReadAllText(_folder[$"server_{server}.history"]);
+
+    private void DeleteDataDirectories(params int[] servers)
+    {
+        foreach (var server in servers)
+        {
+            Directory.Delete(_folder[$"ordo-data/files/server-{server}"], recursive: true);
+        }
+    }
 
     private void Launch(int server, params string[] historyFile)
     {
