@@ -10,8 +10,9 @@ namespace Ordo.Hosting;
 /// arrival. The other holds the rest, in order of their last request.
 /// </para>
 /// <para>
-/// A full table closes the first connection of the longest queue. A flood makes its own queue the longest, so it
-/// displaces its own connections, and neither those of another server nor those that are in use.
+/// A full table closes the first connection of the longest queue. A flood soon makes its own queue the longest, and
+/// then displaces only the connections in that queue. Silent connections thus spare those that are in use, and a flood
+/// on one server spares the others. A flood of requests does displace a long-lived stream on the same server.
 /// </para>
 /// </remarks>
 /// <param name="capacity">How many connections all servers together may have open.</param>
@@ -31,6 +32,9 @@ public sealed class ConnectionTable(int capacity)
         new(Math.Max(MinCapacity, (FileDescriptorLimit.Read() - FileDescriptorLimit.Reserve) / 2));
 
     public int Capacity => capacity;
+
+    /// <summary>Returns the limit of open files at which <see cref="Shared"/> has a given capacity.</summary>
+    public static int FileDescriptorsFor(int capacity) => FileDescriptorLimit.Reserve + (2 * capacity);
 
     private void Enqueue(LinkedListNode<Entry> node, LinkedList<Entry> queue)
     {

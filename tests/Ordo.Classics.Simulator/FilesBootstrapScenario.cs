@@ -5,7 +5,7 @@ using Ordo.Machine;
 namespace Ordo.Classics.Simulator;
 
 /// <summary>
-/// Wipes a majority of the servers of the replicated file system. The others, the survivors, return either in time to
+/// Wipes a quorum of the servers of the replicated file system. The others, the survivors, return either in time to
 /// prevent a new cluster, or after one has been bootstrapped.
 /// </summary>
 internal sealed class FilesBootstrapScenario

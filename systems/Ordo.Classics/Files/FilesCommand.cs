@@ -25,7 +25,7 @@ internal static class FilesCommand
         };
         var verb = new Verb(
             "files",
-            "Replicates small text files with the bully election and Zab. Changes need a majority of the servers.",
+            "Replicates small text files with the bully election and Zab. Changes need a quorum of the servers.",
             "ordo classic files",
             "ordo classic files 0 servers.config",
             "ordo classic files client localhost 2002"

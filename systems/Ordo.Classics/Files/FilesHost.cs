@@ -32,7 +32,7 @@ internal sealed class FilesHost
         _historyFile = historyFile;
         _loop = new NodeLoop<Message>(node, journal, Send, print);
         _serverPort = new ServerPort(peers, _loop, stop);
-        _leaderPort = new LeaderPort(peers, _loop, stop);
+        _leaderPort = new LeaderPort(peers, node.Token, _loop, stop);
         _clientPort = new ClientPort(_loop, print, stop);
     }
 

@@ -13,8 +13,8 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
 {
     private const int MaxQuotedLength = 100;
 
-    /// <summary>This leaves plenty of epochs that <see cref="PeerProtocol"/> accepts.</summary>
-    private const long MaxNumber = long.MaxValue / 4;
+    /// <summary>Empty servers accept such an epoch at once. See <see cref="NodeContext.EpochLimit"/>.</summary>
+    private const long MaxNumber = int.MaxValue;
 
     private StreamWriter? _writer;
 
@@ -42,6 +42,14 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
                 var quoted = line.Length > MaxQuotedLength ? $"{line[..MaxQuotedLength]}..." : line;
                 throw new CommandException(
                     $"{path}, line {index + 1} is '{quoted}'; expected: <command> <epoch> <counter>."
+                );
+            }
+
+            if (Math.Max(transaction.Zxid.Epoch, transaction.Zxid.Counter) > MaxNumber)
+            {
+                throw new CommandException(
+                    $"{path}, line {index + 1}: {transaction.Zxid} is too high. "
+                        + $"Renumber the lines with epochs and counters of at most {MaxNumber}."
                 );
             }
 
@@ -86,7 +94,6 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
         && command.IsChange
         && long.TryParse(epochText, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)
         && long.TryParse(counterText, NumberStyles.None, CultureInfo.InvariantCulture, out var counter)
-        && Math.Max(epoch, counter) <= MaxNumber
             ? new Transaction(new Zxid(epoch, counter), command, Transaction.Replayed, RequestId: 0)
             : null;
 

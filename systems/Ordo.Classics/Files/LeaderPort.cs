@@ -13,7 +13,12 @@ namespace Ordo.Classics.Files;
 /// Zab needs the messages of a session in order and without gaps. Two servers therefore share at most one connection.
 /// It is closed as soon as a message cannot be queued, and a new one is read only after the previous one has ended.
 /// </remarks>
-internal sealed class LeaderPort(IReadOnlyList<FilesServer> peers, NodeLoop<Message> loop, CancellationToken stop)
+internal sealed class LeaderPort(
+    IReadOnlyList<FilesServer> peers,
+    long token,
+    NodeLoop<Message> loop,
+    CancellationToken stop
+)
 {
     /// <summary>A peer that falls this far behind is disconnected. It catches up in its next session.</summary>
     private const int MaxQueuedMessages = 64 * 1024;
@@ -24,14 +29,14 @@ internal sealed class LeaderPort(IReadOnlyList<FilesServer> peers, NodeLoop<Mess
 
     public void Send(int peer, Message message)
     {
-        if (message is FollowerInfo)
-        {
-            var (connection, previous) = Replace(peer, isIncoming: false);
-            _ = Task.Run(() => ConnectAsync(_peers[peer], connection, previous), CancellationToken.None);
-        }
-
         lock (_lock)
         {
+            if (message is FollowerInfo)
+            {
+                var (outgoing, previous) = Replace(peer, isIncoming: false);
+                _ = Task.Run(() => ConnectAsync(_peers[peer], outgoing, previous), CancellationToken.None);
+            }
+
             if (_connections.TryGetValue(peer, out var connection) && !connection.Queue.Writer.TryWrite(message))
             {
                 connection.Close();
@@ -40,12 +45,17 @@ internal sealed class LeaderPort(IReadOnlyList<FilesServer> peers, NodeLoop<Mess
     }
 
     /// <summary>Serves an incoming connection, which must start with <c>follower_info</c> from a peer.</summary>
+    /// <remarks>The token is checked here too, because a forged message must not close the real connection.</remarks>
     public async Task ServeAsync(ConnectionContext incoming)
     {
         var (input, output) = (incoming.Transport.Input, incoming.Transport.Output);
         try
         {
-            if (await PeerStream.ReadAsync(input, stop) is FollowerInfo info && _peers.ContainsKey(info.Sender.Server))
+            if (
+                await PeerStream.ReadAsync(input, stop) is FollowerInfo info
+                && info.Token == token
+                && _peers.ContainsKey(info.Sender.Server)
+            )
             {
                 ServerPorts.MarkActive(incoming);
                 var (connection, previous) = Replace(info.Sender.Server, isIncoming: true);

@@ -95,7 +95,7 @@ internal sealed class DataDirectory
 
     private static SequencerRecord ContinueAfter(long lastId, SequencerRecord saved, IEnumerable<int> ports)
     {
-        // An option that stayed in a start script would hide the next loss of the counter, so it is not ignored.
+        // An option that stayed in a start script would hide the next loss of the counter.
         if (lastId < saved.LastIssued)
         {
             throw new CommandException(

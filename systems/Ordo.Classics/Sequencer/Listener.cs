@@ -41,10 +41,16 @@ internal sealed class Listener : IDisposable
         }
     }
 
+    /// <summary>Serves a connection, which the listener closes afterward.</summary>
+    /// <param name="connection">The accepted socket.</param>
+    /// <param name="entry">The entry of the connection in the connection table.</param>
+    /// <param name="cancellation">Is canceled if the connection is evicted or the server stops.</param>
+    public delegate Task Handler(Socket connection, ConnectionTable.Entry entry, CancellationToken cancellation);
+
     /// <summary>Accepts connections until it is canceled.</summary>
-    /// <param name="handle">Serves a connection. Its token is also canceled if the connection is evicted.</param>
+    /// <param name="handle">Serves each connection.</param>
     /// <param name="stop">Ends the loop and all handlers.</param>
-    public async Task RunAsync(Func<Socket, CancellationToken, Task> handle, CancellationToken stop)
+    public async Task RunAsync(Handler handle, CancellationToken stop)
     {
         while (true)
         {
@@ -66,14 +72,14 @@ internal sealed class Listener : IDisposable
             // This source has no timer, so it needs no disposal. An eviction may cancel it after the handler has ended.
             var ended = new CancellationTokenSource();
             using var onStop = stop.Register(ended.Cancel);
-            using var entry = _connections.Add(() =>
+            var entry = _connections.Add(() =>
             {
                 ended.Cancel();
                 connection.Dispose();
             });
             try
             {
-                await handle(connection, ended.Token);
+                await handle(connection, entry, ended.Token);
             }
             catch (Exception error)
                 when (error is SocketException or ObjectDisposedException or OperationCanceledException)
@@ -83,6 +89,7 @@ internal sealed class Listener : IDisposable
             finally
             {
                 connection.Dispose();
+                entry.Dispose(); // Otherwise the next connection could find the table full, and evict another.
                 _freeHandlers.Release();
             }
         }

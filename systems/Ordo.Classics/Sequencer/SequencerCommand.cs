@@ -113,6 +113,7 @@ internal static class SequencerCommand
         CancellationToken stop
     )
     {
+        SequencerHost.CheckFileDescriptors(config.Servers);
         var data = new DataDirectory(dataPath);
         var hasExternalServers = placement == ServerPlacement.External;
         using var journal = data.OpenSequencer(config.ServerPorts, hasExternalServers, continueAfter, out var node);

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Ordo.Classics.Hosting;
 using Ordo.Classics.Machine;
 using Ordo.Classics.Machine.Sequencer;
+using Ordo.CommandLine;
 using Ordo.Hosting;
 
 namespace Ordo.Classics.Sequencer;
@@ -26,6 +27,20 @@ internal sealed class SequencerHost
         _loop = new NodeLoop<SequencerMessage>(node, journal, Send, print);
         _senders = servers.ToDictionary(server => (long)server.Port, server => new ServerSender(server, _loop, print));
         _print = print;
+    }
+
+    /// <summary>Checks that the connections to the servers fit into the half of the table that clients leave.</summary>
+    /// <exception cref="CommandException">The process may not open enough files.</exception>
+    public static void CheckFileDescriptors(int servers)
+    {
+        var capacity = 2 * servers * ServerProgress.MaxInFlight;
+        if (ConnectionTable.Shared.Capacity < capacity)
+        {
+            throw new CommandException(
+                $"The limit of open files is too low for {servers} servers. "
+                    + $"Raise it with 'ulimit -n {ConnectionTable.FileDescriptorsFor(capacity)}', or use fewer servers."
+            );
+        }
     }
 
     /// <summary>Opens the client port.</summary>
@@ -52,8 +67,9 @@ internal sealed class SequencerHost
     }
 
     /// <summary>Serves a client. The connection itself is the request, because some clients send nothing.</summary>
-    private async Task ServeAsync(Socket client, CancellationToken cancellation)
+    private async Task ServeAsync(Socket client, ConnectionTable.Entry entry, CancellationToken cancellation)
     {
+        entry.MarkActive();
         var from = (IPEndPoint)client.RemoteEndPoint!;
         _print($"Getid Req Received from client {from.Port} {from.Address}");
         var response = await _loop.RequestAsync(SequencerMessage.Request, cancellation);

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Ordo.Classics.Hosting;
 using Ordo.Classics.Machine.Sequencer;
+using Ordo.Hosting;
 
 namespace Ordo.Classics.Sequencer;
 
@@ -46,7 +47,7 @@ internal sealed class ServerHost
         await TaskGroup.RunAsync([host._loop.RunAsync, token => listener.RunAsync(host.ServeAsync, token)], stop);
     }
 
-    private async Task ServeAsync(Socket connection, CancellationToken cancellation)
+    private async Task ServeAsync(Socket connection, ConnectionTable.Entry entry, CancellationToken cancellation)
     {
         // The message has no terminator and the sender keeps the connection open, so one read is the message.
         var buffer = new byte[Wire.MaxMessageBytes];
@@ -56,6 +57,7 @@ internal sealed class ServerHost
             return;
         }
 
+        entry.MarkActive();
         var sender = (IPEndPoint)connection.RemoteEndPoint!;
         _print($"Sequencer is sending request for port {_port} from  ('{sender.Address}', {sender.Port})");
         var response = await _loop.RequestAsync(SequencerMessage.Broadcast(id), cancellation);

@@ -121,7 +121,7 @@ public sealed class FilesNodeTests
         _cluster.Kill(1, losesDisk: true);
         _cluster.Kill(2);
 
-        // These two are a majority, but neither has the change.
+        // These two are a quorum, but neither has the change.
         _cluster.Start(0, 1);
         Assert.Contains("NO QUORUM", _cluster.Execute(0, "create a"));
 
@@ -190,7 +190,7 @@ public sealed class FilesNodeTests
     }
 
     [Fact]
-    public void A_server_keeps_what_a_majority_that_was_restored_from_backups_has_lost()
+    public void A_server_keeps_what_a_quorum_that_was_restored_from_backups_has_lost()
     {
         _cluster.Start(0, 1, 2);
         _cluster.Execute(0, "create a");

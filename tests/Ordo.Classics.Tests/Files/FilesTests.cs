@@ -230,12 +230,6 @@ public sealed class FilesTests : IAsyncDisposable
             Lines("election|99|0|0"),
             Lines($"election|2|{huge}|{huge}", $"higher_id|2|{huge}|0", $"coordinator|2|{huge}|{huge}|1|1"),
             Lines($"follower_info|2|{huge}|{huge}|1|{huge}|2147483647|0|1"),
-            Lines("follower_info|2|0|0|1|1|2147483647|0|1", "new_leader_acknowledge", $"heartbeat_acknowledge|{huge}"),
-            Lines(
-                "follower_info|2|0|0|1|1|0|0|1",
-                $"transaction_acknowledge|create x|1|{huge}|0|0",
-                $"new_epoch|{huge}"
-            ),
             Lines([.. Enumerable.Repeat("election|2|0|0", 5000)]),
         ];
         List<TcpClient> connections = [];
@@ -349,9 +343,11 @@ public sealed class FilesTests : IAsyncDisposable
     [InlineData("no history file missing.history. Correct the path, or omit", "0", "servers.config", "missing.history")]
     [InlineData("line 1 is 'rubbish'; expected: <command> <epoch> <counter>", "0", "servers.config", "wrong.history")]
     [InlineData("line 2: (1,0) follows (1,1)", "0", "servers.config", "unsorted.history")]
+    [InlineData("line 1: (1800000000000,0) is too high", "0", "servers.config", "timestamp.history")]
     [InlineData("needs its number and the file that names all servers", "0")]
     public async Task Invalid_arguments_give_one_error_line(string words, params string[] arguments)
     {
+        File.WriteAllText(_folder["timestamp.history"], "create a 1800000000000 0\n");
         File.WriteAllText(_folder["wrong.history"], "rubbish\n");
         File.WriteAllText(_folder["unsorted.history"], "create a 1 1\ncreate b 1 0\n");
         var finished = await RunningProgram.RunOrdoAsync(_folder.Path, ["classic", "files", .. arguments]);
@@ -404,7 +400,7 @@ public sealed class FilesTests : IAsyncDisposable
         _launched.Add(program);
     }
 
-    /// <summary>Starts servers. If a majority is running then, it also waits until they have a leader.</summary>
+    /// <summary>Starts servers. If a quorum is running then, it also waits until they have a leader.</summary>
     private async Task StartAsync(params int[] servers)
     {
         foreach (var server in servers)

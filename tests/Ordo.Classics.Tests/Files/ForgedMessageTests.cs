@@ -85,6 +85,9 @@ public sealed class ForgedMessageTests
             };
         cluster.Start(0);
 
+        Assert.Contains(cluster.Printed, printed =>
+            printed.Line.Contains("unexpected HistoryReplay", StringComparison.Ordinal)
+        );
         Assert.Contains("READING", cluster.Execute(0, "read a"));
     }
 

@@ -10,7 +10,7 @@ internal sealed class ScriptedCluster
     private static readonly int[] Servers = [0, 1, 2];
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>This is enough for an election and the delay before a majority bootstraps a cluster.</summary>
+    /// <summary>This is enough for an election and the delay before a quorum bootstraps a cluster.</summary>
     private const double StartSeconds = 4;
 
     private readonly FilesNode?[] _nodes = new FilesNode?[Servers.Length];

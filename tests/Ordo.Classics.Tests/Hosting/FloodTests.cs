@@ -5,7 +5,7 @@ using Ordo.Classics.Tests.Primary;
 
 namespace Ordo.Classics.Tests.Hosting;
 
-/// <summary>Every port receives more silent connections than the server's process has file descriptors.</summary>
+/// <summary>Ports receive more silent connections than the server's process has file descriptors.</summary>
 [Tier(TestTier.Integration)]
 public sealed class FloodTests : IDisposable
 {
@@ -31,6 +31,14 @@ public sealed class FloodTests : IDisposable
         await sequencer.LineAsync(line => line == $"{port + 2} Server is sending the id b'1'");
         Assert.Equal(0, await sequencer.StopAsync());
         Assert.Empty(sequencer.Errors);
+    }
+
+    [Fact]
+    public async Task The_sequencer_names_the_limit_of_open_files_that_its_servers_need()
+    {
+        await using var sequencer = Start(_folder, "sequencer --servers 48");
+        Assert.Equal(1, await sequencer.ExitAsync());
+        Assert.Contains("'ulimit -n 2320'", Assert.Single(sequencer.Errors), StringComparison.Ordinal);
     }
 
     [Fact]

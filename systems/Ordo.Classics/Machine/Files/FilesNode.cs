@@ -30,7 +30,6 @@ internal sealed class FilesNode : INode<Message>
     private readonly NodeContext _context;
     private readonly History _history;
     private readonly BullyElection _election;
-    private readonly EpochLimit _epochLimit;
 
     /// <summary>The changes that wait for their commit, by request ID. The oldest comes first.</summary>
     private readonly SortedList<long, PendingRequest> _pending = [];
@@ -50,9 +49,11 @@ internal sealed class FilesNode : INode<Message>
         _context = new NodeContext(options.Self, options.Servers, token: options.FirstId);
         _history = new History(_context, records);
         _election = new BullyElection(_context, _history);
-        _epochLimit = new EpochLimit(_context, _history);
         _nextId = options.FirstId + 1;
     }
+
+    /// <inheritdoc cref="NodeContext.Token"/>
+    public long Token => _context.Token;
 
     /// <summary>Whether this server can start from a history file.</summary>
     /// <remarks>
@@ -198,11 +199,9 @@ internal sealed class FilesNode : INode<Message>
 
         _context.Loopback.Clear();
         _leader =
-            _election.Leader == _context.Self
-                ? new ZabLeader(_context, _history, _epochLimit, _options.ReplayWindowBytes)
-                : null;
+            _election.Leader == _context.Self ? new ZabLeader(_context, _history, _options.ReplayWindowBytes) : null;
         _follower = _election.Announcement is { } winner
-            ? new ZabFollower(_context, _history, _epochLimit, winner, sessionId: _nextId++)
+            ? new ZabFollower(_context, _history, winner, sessionId: _nextId++)
             : null;
         _follower?.Start();
     }

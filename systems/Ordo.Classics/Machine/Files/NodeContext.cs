@@ -20,6 +20,9 @@ internal sealed class NodeContext(int self, IReadOnlyList<int> servers, long tok
     /// </remarks>
     public long Token => token;
 
+    /// <summary>Decides which epochs of other servers are plausible. Using them up takes more than 30 years.</summary>
+    public RisingLimit EpochLimit { get; } = new(step: 1L << 32, interval: TimeSpan.FromSeconds(1));
+
     public IReadOnlyList<int> Peers { get; } = [.. servers.Where(server => server != self)];
 
     /// <summary>The size of a majority of the configured servers.</summary>

@@ -15,7 +15,7 @@ namespace Ordo.Classics.Machine.Files;
 // most recent history in a discovery contains the transaction. In the paper, the leader fetches that history. Here, as
 // in ZooKeeper, the election picks the server that has it, and a leader that finds a more recent history resigns.
 //
-// The paper assumes that disks are never lost. Here, a server with an empty disk does not vote, and a majority of such
+// The paper assumes that disks are never lost. Here, a server with an empty disk does not vote, and a quorum of such
 // servers bootstraps a new cluster only if it finds no server with a history. If one was out of reach, two histories
 // exist. Neither replaces the other, because a follower never discards what it has committed in a cluster.
 //
@@ -50,7 +50,6 @@ internal sealed class ZabLeader
 
     private readonly NodeContext _context;
     private readonly History _ownHistory;
-    private readonly EpochLimit _epochLimit;
     private readonly int _replayWindowBytes;
     private readonly SortedDictionary<int, Session> _sessions = [];
 
@@ -66,15 +65,13 @@ internal sealed class ZabLeader
 
     /// <param name="context">The server.</param>
     /// <param name="ownHistory">The state of this server's follower role.</param>
-    /// <param name="epochLimit">Decides which epochs of other servers are plausible.</param>
     /// <param name="replayWindowBytes">
     /// How much history is sent to a follower before it must confirm the receipt.
     /// </param>
-    public ZabLeader(NodeContext context, History ownHistory, EpochLimit epochLimit, int replayWindowBytes)
+    public ZabLeader(NodeContext context, History ownHistory, int replayWindowBytes)
     {
         _context = context;
         _ownHistory = ownHistory;
-        _epochLimit = epochLimit;
         _replayWindowBytes = replayWindowBytes;
         _history = [.. ownHistory.Transactions];
         _initialCount = _history.Count;
@@ -188,13 +185,13 @@ internal sealed class ZabLeader
 
     private void OnFollowerInfo(int server, FollowerInfo info)
     {
-        OnDisconnected(server); // A new connection ends the previous session.
         if (info.Token != _context.Token)
         {
             return; // The message is forged, or it answers an announcement from before this server's restart.
         }
 
-        if (!_epochLimit.TryAllow(info.AcceptedEpoch))
+        OnDisconnected(server); // A new connection ends the previous session.
+        if (!_context.EpochLimit.TryAllow(info.AcceptedEpoch, _ownHistory.HighestEpoch, _context.Now))
         {
             _context.Print($"LEADER: Ignoring server {server} for now, because its epoch is too far ahead");
             return;
@@ -301,7 +298,7 @@ internal sealed class ZabLeader
     /// <remarks>
     /// Within one cluster, a history contains everything that a server with a less recent history has committed, and
     /// after the discovery it contains everything that any server has committed. A conflict therefore proves that a
-    /// majority has lost data. A server that has only imported a file has not been part of a cluster.
+    /// quorum has lost data. A server that has only imported a file has not been part of a cluster.
     /// </remarks>
     private bool HasConflict(Session session) => session.Info.Sender.Position.Epoch > 0 && !HasPrefix(session);
 
@@ -509,13 +506,7 @@ internal sealed class ZabLeader
 }
 
 /// <summary>The follower role of Zab. An instance serves one session with one leader.</summary>
-internal sealed class ZabFollower(
-    NodeContext context,
-    History history,
-    EpochLimit epochLimit,
-    Coordinator winner,
-    long sessionId
-)
+internal sealed class ZabFollower(NodeContext context, History history, Coordinator winner, long sessionId)
 {
     /// <summary>A rejected follower waits this long, because only the operator can resolve a conflict.</summary>
     private static readonly TimeSpan ConflictRetryDelay = TimeSpan.FromSeconds(5);
@@ -635,7 +626,8 @@ internal sealed class ZabFollower(
         }
     }
 
-    private bool IsPlausible(long epoch) => Leader == context.Self || epochLimit.TryAllow(epoch);
+    private bool IsPlausible(long epoch) =>
+        Leader == context.Self || context.EpochLimit.TryAllow(epoch, history.HighestEpoch, context.Now);
 
     /// <summary>A replay may replace an imported history, but nothing that was committed in a cluster.</summary>
     private bool MayKeepOnly(int count) => count == history.CommittedCount || (count == 0 && history.CurrentEpoch == 0);

@@ -4,17 +4,9 @@ namespace Ordo.Classics.Machine.Primary;
 
 /// <summary>Limits how fast the messages of other servers can raise a node's views, epochs, IDs and clocks.</summary>
 /// <remarks>
-/// <para>
-/// Both protocols adopt any higher number that they receive, and never go back. A single message with the highest valid
-/// number would therefore leave no number for the next view or ID. A fixed distance from the server's own numbers
-/// cannot be the rule either, because a server that was away or has lost its disk may be arbitrarily far behind.
-/// </para>
-/// <para>
-/// This class drops each message with a number above a limit, and raises the limit by at most <see cref="MaxJump"/> per
-/// tick. Dropping is safe, because both protocols tolerate lost messages. An absurd message never reaches the node.
-/// Servers that are really far ahead repeat their heartbeats, statuses and invitations, so the limit rises until it
-/// admits them. Even a constant flood needs 25 years to reach <see cref="MaxNumber"/>.
-/// </para>
+/// This class drops each message with a number above a <see cref="RisingLimit"/>. That is safe, because both protocols
+/// tolerate lost messages. Servers that are really far ahead repeat their heartbeats, statuses and invitations, so the
+/// limit rises until it admits them. Even a constant flood needs 25 years to reach <see cref="MaxNumber"/>.
 /// </remarks>
 /// <param name="node">The node to protect.</param>
 /// <param name="self">The number of this server.</param>
@@ -24,14 +16,14 @@ internal sealed class JumpLimiter(INode<Message> node, int self, ServerState? st
     /// <summary>The highest number in a valid message. It is far enough from the end of 64 bits to add to.</summary>
     public const long MaxNumber = 4_000_000_000_000_000_000;
 
-    /// <summary>A working cluster needs hours to advance this far, so its messages stay below the limit.</summary>
+    /// <summary>A working cluster needs hours to advance this far, so the limit does not slow it down.</summary>
     public const long MaxJump = 1_000_000_000;
 
-    private long _limit = Math.Max(stored?.View ?? 0, stored?.LastId ?? 0) + MaxJump;
-    private long _highestSinceTick;
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(10);
 
-    /// <summary>Whether a dropped message has been reported. This is reset by a tick interval without one.</summary>
-    private bool _hasReported;
+    private readonly RisingLimit _limit = new(MaxJump, NodeSettings.TickInterval);
+    private readonly long _storedNumber = Math.Max(stored?.View ?? 0, stored?.LastId ?? 0);
+    private Instant _nextReportAt = Instant.Never;
 
     public Instant NextTick => node.NextTick;
 
@@ -60,17 +52,16 @@ internal sealed class JumpLimiter(INode<Message> node, int self, ServerState? st
     public void Receive(Address from, Message message, Instant now, Effects<Message> effects)
     {
         var number = HighestNumberIn(message);
-        _highestSinceTick = Math.Max(_highestSinceTick, number);
-        if (number <= _limit)
+        if (_limit.TryAllow(number, _storedNumber, now))
         {
             node.Receive(from, message, now, effects);
         }
-        else if (!_hasReported)
+        else if (now >= _nextReportAt)
         {
-            _hasReported = true;
+            _nextReportAt = now + ReportInterval;
             effects.Print(
                 $"Server {self} dropped a message in the name of server {from.Number}, because its number {number} is "
-                    + $"above {_limit}. If server {from.Number} is really that far ahead, server {self} will catch up"
+                    + $"too high. If server {from.Number} is really that far ahead, server {self} will catch up"
             );
         }
     }
@@ -78,21 +69,7 @@ internal sealed class JumpLimiter(INode<Message> node, int self, ServerState? st
     public void OnDisconnected(Address peer, Instant now, Effects<Message> effects) =>
         node.OnDisconnected(peer, now, effects);
 
-    public void Tick(Instant now, Effects<Message> effects)
-    {
-        if (_highestSinceTick > _limit)
-        {
-            _limit += MaxJump;
-        }
-        else
-        {
-            _limit = Math.Max(_limit, _highestSinceTick + MaxJump);
-            _hasReported = false;
-        }
-
-        _highestSinceTick = 0;
-        node.Tick(now, effects);
-    }
+    public void Tick(Instant now, Effects<Message> effects) => node.Tick(now, effects);
 
     private static long Max(params ReadOnlySpan<long> numbers)
     {
