@@ -14,7 +14,8 @@ public sealed class FileStoreTests
     [Fact]
     public async Task An_update_is_in_its_own_file_when_it_is_acknowledged()
     {
-        using var store = Open(_disk);
+        using var directory = new ScoreDirectory(_disk);
+        var store = Open(directory);
         await store.WriteAsync(Medal("Gaul"));
 
         Assert.Equal(["Gaul_medal.json"], _disk.List().Where(name => name != StorageLock.FileName));
@@ -27,13 +28,15 @@ public sealed class FileStoreTests
     [Fact]
     public async Task Concurrent_increments_are_all_counted_and_loaded_at_the_next_start()
     {
-        using (var store = Open(_disk))
+        using (var directory = new ScoreDirectory(_disk))
         {
+            var store = Open(directory);
             await Task.WhenAll(Enumerable.Range(0, 1000).Select(_ => Task.Run(() => store.WriteAsync(Medal("Gaul")))));
             Assert.Equal(1000, await GoldAsync(store, "Gaul"));
         }
 
-        using var restarted = Open(_disk);
+        using var reopened = new ScoreDirectory(_disk);
+        var restarted = Open(reopened);
         Assert.Equal(1000, await GoldAsync(restarted, "Gaul"));
         Assert.Equal(1000, (await restarted.ReadBoardAsync()).Rows["Gaul"]["Gold"].Value);
     }
@@ -45,8 +48,9 @@ public sealed class FileStoreTests
         {
             var (disk, random) = (new MemoryDisk(), new SeededRandom(seed));
             var acknowledged = 0;
-            using (var store = Open(disk))
+            using (var directory = new ScoreDirectory(disk))
             {
+                var store = Open(directory);
                 disk.FailAllAfter(random.Below(20));
                 await Assert.ThrowsAsync<RequestException>(async () =>
                 {
@@ -59,7 +63,8 @@ public sealed class FileStoreTests
                 disk.Crash(random);
             }
 
-            using var restarted = Open(disk);
+            using var reopened = new ScoreDirectory(disk);
+            var restarted = Open(reopened);
             var recovered = await GoldAsync(restarted, "Gaul");
             Assert.True(recovered - acknowledged is 0 or 1, $"Seed {seed}: found {recovered} of {acknowledged}.");
             await restarted.WriteAsync(Medal("Gaul"));
@@ -70,7 +75,8 @@ public sealed class FileStoreTests
     public async Task A_slow_write_delays_neither_reads_nor_writes_to_other_files()
     {
         var disk = new PausingDisk(_disk, "Gaul_medal.json");
-        using var store = Open(disk);
+        using var directory = new ScoreDirectory(disk);
+        var store = Open(directory);
         var slowWrite = store.WriteAsync(Medal("Gaul"));
         await disk.Paused.Task;
 
@@ -95,7 +101,8 @@ public sealed class FileStoreTests
     public void An_invalid_file_is_rejected_by_name(string content)
     {
         _disk.Plant("Luge_score.json", Encoding.UTF8.GetBytes(content));
-        var error = Assert.Throws<CommandException>(() => Open(_disk));
+        using var directory = new ScoreDirectory(_disk);
+        var error = Assert.Throws<CommandException>(() => Open(directory));
         Assert.Contains("Luge_score.json", error.Message, StringComparison.Ordinal);
     }
 
@@ -103,12 +110,12 @@ public sealed class FileStoreTests
     public void A_second_database_cannot_use_the_same_directory()
     {
         using var folder = new TemporaryFolder();
-        using var first = FileStore.Open(folder.Path);
-        var error = Assert.Throws<CommandException>(() => FileStore.Open(folder.Path));
+        using var first = ScoreDirectory.Open(folder.Path);
+        var error = Assert.Throws<CommandException>(() => ScoreDirectory.Open(folder.Path));
         Assert.Contains("in use by another database", error.Message, StringComparison.Ordinal);
     }
 
-    private static FileStore Open(IDisk disk) => new(disk, TimeProvider.System);
+    private static FileStore Open(ScoreDirectory directory) => new(directory, TimeProvider.System);
 
     private static Change Medal(string team) =>
         new(team, new Dictionary<string, Mark> { ["Gold"] = new(1, "5.000000") }, ChangeKind.Add);

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
 using Ordo.Client;
-using Ordo.CommandLine;
 using Ordo.Olympics.Faces;
 using Ordo.Olympics.Scores;
 using Ordo.Testing;
@@ -10,9 +9,6 @@ namespace Ordo.Olympics.Tests;
 /// <summary>What a server does with its copy of the scores besides showing it at once.</summary>
 public sealed class ScoresTests : IAsyncLifetime
 {
-    private const string Curling = """[{"Gaul":7,"Rome":3},{"Gaul":"1795173585.657229","Rome":0}]""";
-
-    private readonly TemporaryFolder _folder = new();
     private OrdoTestMember _member = null!;
     private IReplica<Scoreboard> _board = null!;
 
@@ -28,49 +24,6 @@ public sealed class ScoresTests : IAsyncLifetime
     {
         await _board.DisposeAsync();
         await _member.DisposeAsync();
-        _folder.Dispose();
-    }
-
-    [Fact]
-    public async Task Files_are_taken_in_once_and_written_whenever_something_changes()
-    {
-        var (curling, luge) = (
-            Path.Combine(_folder.Path, "Stone Curling_score.json"),
-            Path.Combine(_folder.Path, "Luge_score.json")
-        );
-        await File.WriteAllTextAsync(curling, Curling, Cancellation);
-        await SetAsync("Luge", 1);
-        await File.WriteAllTextAsync(luge, Curling, Cancellation); // Older than what is known.
-        var files = new ScoreExport(_folder.Path, _board);
-        await files.ImportAsync(Cancellation);
-        Assert.Equal(
-            (7, 1),
-            (
-                _board.Read(state => state.Rows["Stone Curling"]["Gaul"].Value),
-                _board.Read(state => state.Rows["Luge"]["Gaul"].Value)
-            )
-        );
-        using var stop = new CancellationTokenSource();
-        var writing = files.ExportAsync(stop.Token);
-        await Until.TrueAsync("the newer score is written", () =>
-            File.ReadAllText(luge) == """[{"Gaul":1,"Rome":1},{"Gaul":"5.0","Rome":"5.0"}]"""
-        );
-        await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => writing);
-        Assert.Equal(Curling, await File.ReadAllTextAsync(curling, Cancellation));
-    }
-
-    [Theory]
-    [InlineData("{bad")]
-    [InlineData("[]")]
-    [InlineData("""[{"Gaul":"many","Rome":3},{"Gaul":0,"Rome":0}]""")]
-    public async Task A_file_that_is_none_is_refused_by_its_name(string text)
-    {
-        await File.WriteAllTextAsync(Path.Combine(_folder.Path, "Luge_score.json"), text, Cancellation);
-        var refusal = await Assert.ThrowsAsync<CommandException>(() =>
-            new ScoreExport(_folder.Path, _board).ImportAsync(Cancellation)
-        );
-        Assert.Contains("Luge_score.json", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

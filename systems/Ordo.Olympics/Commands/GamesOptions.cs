@@ -95,7 +95,7 @@ internal sealed class GamesOptions
         {
             Description =
                 "The directory of the JSON score files. With --store files, the default is 'scores' below --data. "
-                + "With --store replicated, the database imports the files and keeps them as a copy.",
+                + "With --store replicated, the database imports changed files and keeps a copy in them.",
             HelpName = "DIR",
         };
 

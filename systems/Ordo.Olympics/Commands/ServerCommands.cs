@@ -156,17 +156,17 @@ internal static class ServerCommands
         IScoreStore store;
         if (options.StoresFiles(parsed))
         {
-            store = server.Own(FileStore.Open(options.ScoreDirectory(parsed)));
+            var directory = server.Own(ScoreDirectory.Open(options.ScoreDirectory(parsed)));
+            store = new FileStore(directory, TimeProvider.System);
         }
         else
         {
             var board = await server.JoinAsync<Scoreboard>(ScoresTopic, stop);
             store = new ReplicatedStore(board, pullEvery: null, TimeProvider.System);
-            if (parsed.GetValue(options.Files) is { } directory)
+            if (parsed.GetValue(options.Files) is { } path)
             {
-                var export = new ScoreExport(directory, board);
-                await export.ImportAsync(stop);
-                loops.Add(export.ExportAsync);
+                var export = await ScoreExport.ImportAsync(server.Own(ScoreDirectory.Open(path)), board, stop);
+                loops.Add(export.RunAsync);
             }
         }
 

@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
-using System.Text;
 using Ordo.CommandLine;
 using Ordo.Olympics.Machine;
-using Ordo.Storage;
 
 namespace Ordo.Olympics.Scores;
 
@@ -12,33 +10,21 @@ namespace Ordo.Olympics.Scores;
 /// so a client never sees a value that a crash could take back. Writes to different files run in parallel. Writes that
 /// wait for the same lock are stored together (group commit), and each holds one of the server's limited connections.
 /// </remarks>
-internal sealed class FileStore : IScoreStore, IDisposable
+internal sealed class FileStore : IScoreStore
 {
-    private const int MaxFileBytes = 4096;
-
-    private readonly IDisk _disk;
-    private readonly StorageLock _directoryLock;
+    private readonly ScoreDirectory _directory;
     private readonly Dictionary<string, Table> _tables;
 
     /// <summary>The stored changes, for the page and for push clients. Its lock is never held during I/O.</summary>
     private readonly Scoreboard _board;
     private readonly Lock _boardLock = new();
 
-    /// <summary>Locks the directory and loads its files.</summary>
-    /// <exception cref="CommandException">A file is invalid.</exception>
-    public FileStore(IDisk disk, TimeProvider time)
+    /// <summary>Loads the files of a directory.</summary>
+    /// <exception cref="CommandException">A file is invalid or cannot be read.</exception>
+    public FileStore(ScoreDirectory directory, TimeProvider time)
     {
-        _disk = disk;
-        _directoryLock = StorageLock.Take(disk);
-        try
-        {
-            _tables = ScoreFile.All.ToDictionary(file => file.Row, file => new Table(file) { Row = Load(file) });
-        }
-        catch
-        {
-            _directoryLock.Dispose();
-            throw;
-        }
+        _directory = directory;
+        _tables = ScoreFile.All.ToDictionary(file => file.Row, file => new Table(file) { Row = directory.Load(file) });
 
         // Front ends remember the number of the last update that they pushed, so numbers must grow across restarts.
         _board = new Scoreboard { Sets = time.GetUtcNow().UtcTicks };
@@ -48,26 +34,6 @@ internal sealed class FileStore : IScoreStore, IDisposable
             {
                 _board.Rows[table.File.Row] = row;
             }
-        }
-    }
-
-    /// <summary>Opens the store in a directory, which is created if it is missing.</summary>
-    /// <exception cref="CommandException">The directory is in use or inaccessible, or a file is invalid.</exception>
-    public static FileStore Open(string directory)
-    {
-        try
-        {
-            return new FileStore(PosixDisk.CreateDirectory(directory), TimeProvider.System);
-        }
-        catch (DirectoryLockedException)
-        {
-            throw new CommandException(
-                $"The directory {directory} is in use by another database. Stop it, or choose another with --files."
-            );
-        }
-        catch (IOException error)
-        {
-            throw new CommandException($"Cannot read the score files in {directory}: {error.Message}");
         }
     }
 
@@ -109,21 +75,6 @@ internal sealed class FileStore : IScoreStore, IDisposable
         }
     }
 
-    public void Dispose() => _directoryLock.Dispose();
-
-    private IReadOnlyDictionary<string, Mark>? Load(ScoreFile file)
-    {
-        if (!_disk.List().Contains(file.Name))
-        {
-            return null;
-        }
-
-        using var handle = _disk.Open(file.Name, FileAccess.Read);
-        var content = new byte[MaxFileBytes];
-        var length = handle.Read(0, content);
-        return file.Parse(content.AsSpan(0, length), $"{_disk}");
-    }
-
     /// <summary>The caller holds the table's write lock.</summary>
     private void StoreWaitingChanges(Table table)
     {
@@ -137,7 +88,7 @@ internal sealed class FileStore : IScoreStore, IDisposable
 
         try
         {
-            Replace(table.File.Name, table.File.Format(row!));
+            _directory.Replace(table.File.Name, table.File.Format(row!));
         }
         catch (IOException error)
         {
@@ -153,21 +104,6 @@ internal sealed class FileStore : IScoreStore, IDisposable
         }
 
         batch.ForEach(write => write.Stored.SetResult());
-    }
-
-    /// <summary>Replaces a file so that a crash leaves either its old or its new content.</summary>
-    private void Replace(string name, string content)
-    {
-        var temporary = $"{name}.new";
-        _disk.Delete(temporary);
-        using (var file = _disk.Create(temporary))
-        {
-            file.Write(0, Encoding.UTF8.GetBytes(content));
-            file.Flush();
-        }
-
-        _disk.Rename(temporary, name);
-        _disk.FlushDirectory();
     }
 
     private sealed class Table(ScoreFile file)

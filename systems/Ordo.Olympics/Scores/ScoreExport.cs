@@ -3,50 +3,140 @@ using Ordo.CommandLine;
 
 namespace Ordo.Olympics.Scores;
 
-/// <summary>Keeps a copy of the replicated scores in the source's JSON files, and imports existing files.</summary>
-internal sealed class ScoreExport(string directory, IReplica<Scoreboard> board)
+/// <summary>Keeps a copy of the replicated scores in the source's JSON files, and imports changed files.</summary>
+/// <remarks>
+/// A file can differ from the cluster for two reasons. The cluster moves on while the database is down, and the file
+/// changes when someone edits it or runs <c>--store files</c>. Timestamps cannot tell which side is newer, because the
+/// clocks start at random offsets. Each file therefore has an <see cref="ExportRecord"/>, which is the common ancestor
+/// of a three-way comparison. The side that has changed since then wins. If both have, neither is overwritten.
+/// </remarks>
+internal sealed class ScoreExport
 {
     private static readonly TimeSpan ExportInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Imports the files of those events and teams that the cluster has no values for yet.</summary>
-    /// <exception cref="CommandException">A file is invalid or cannot be read.</exception>
-    public async Task ImportAsync(CancellationToken stop)
+    private readonly ScoreDirectory _directory;
+    private readonly IReplica<Scoreboard> _board;
+    private readonly string _topicId;
+
+    /// <summary>The content of each file that exists, by its row.</summary>
+    private readonly Dictionary<string, string> _contents = [];
+
+    private ScoreExport(ScoreDirectory directory, IReplica<Scoreboard> board, string topicId)
     {
-        try
+        _directory = directory;
+        _board = board;
+        _topicId = topicId;
+    }
+
+    /// <summary>Imports the files that have changed since their last export. After that, exporting is safe.</summary>
+    /// <exception cref="CommandException">A file is invalid, inaccessible, or conflicts with the cluster.</exception>
+    public static async Task<ScoreExport> ImportAsync(
+        ScoreDirectory directory,
+        IReplica<Scoreboard> board,
+        CancellationToken stop
+    )
+    {
+        var topic = await board.Topic.GetAsync(cancellationToken: stop);
+        var export = new ScoreExport(directory, board, $"{topic?.Id}");
+        foreach (var file in ScoreFile.All)
         {
-            Directory.CreateDirectory(directory);
-            foreach (var file in ScoreFile.All.Where(file => File.Exists(PathOf(file))))
+            try
             {
-                var marks = file.Parse(await File.ReadAllBytesAsync(PathOf(file), stop), directory);
-                await board.SubmitAsync(new Change(file.Row, marks, ChangeKind.SetIfNew), stop);
+                await export.ImportFileAsync(file, stop);
+            }
+            catch (IOException error)
+            {
+                throw new CommandException($"Cannot write {directory.PathOf(RecordName(file))}: {error.Message}");
             }
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            throw new CommandException($"Cannot read the score files in {directory}: {error.Message}");
-        }
+
+        return export;
     }
 
     /// <summary>Rewrites each file shortly after its row has changed.</summary>
-    public async Task ExportAsync(CancellationToken stop)
-    {
-        var written = new Dictionary<string, IReadOnlyDictionary<string, Mark>>();
-        using var timer = new PeriodicTimer(ExportInterval);
-        while (await timer.WaitForNextTickAsync(stop))
-        {
-            foreach (var file in ScoreFile.All)
+    /// <remarks>Flushing blocks, so the loop has a thread outside the pool.</remarks>
+    public Task RunAsync(CancellationToken stop) =>
+        Task.Factory.StartNew(
+            () =>
             {
-                var marks = board.Read(state => state.Rows.GetValueOrDefault(file.Row));
-                if (marks is not null && marks != written.GetValueOrDefault(file.Row))
+                while (!stop.WaitHandle.WaitOne(ExportInterval))
                 {
-                    var path = PathOf(file);
-                    await File.WriteAllTextAsync($"{path}.new", file.Format(marks), stop);
-                    File.Move($"{path}.new", path, overwrite: true);
-                    written[file.Row] = marks;
+                    ExportChangedRows();
                 }
+
+                stop.ThrowIfCancellationRequested();
+            },
+            stop,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
+
+    /// <summary>Rewrites the files whose rows have changed.</summary>
+    public void ExportChangedRows()
+    {
+        foreach (var file in ScoreFile.All)
+        {
+            var previous = _contents.GetValueOrDefault(file.Row, "");
+            var content = ReadRow(file) is { } row ? file.Format(row) : previous;
+            if (content == previous)
+            {
+                continue;
             }
+
+            // A crash between these writes leaves either content in the file, and both must count as exported.
+            WriteRecord(file, new ExportRecord(previous, Pending: content));
+            _directory.Replace(file.Name, content);
+            _contents[file.Row] = content;
+            WriteRecord(file, new ExportRecord(content));
         }
     }
 
-    private string PathOf(ScoreFile file) => Path.Combine(directory, file.Name);
+    private static string RecordName(ScoreFile file) => $".{file.Name}.exported";
+
+    private async Task ImportFileAsync(ScoreFile file, CancellationToken stop)
+    {
+        if (_directory.Load(file) is not { } fileRow)
+        {
+            return;
+        }
+
+        var content = file.Format(fileRow);
+        var clusterRow = ReadRow(file);
+        var clusterContent = clusterRow is null ? null : file.Format(clusterRow);
+        var record = ReadRecord(file);
+        var hasFileChanged = content != record?.Content && content != record?.Pending;
+        var hasClusterChanged = clusterContent != record?.Content;
+        if (hasFileChanged && content != clusterContent)
+        {
+            // Front ends may already accept updates, so the import applies only if the row is still the same.
+            var import = new Change(file.Row, fileRow, ChangeKind.Import, Expected: clusterRow);
+            if (hasClusterChanged || !await _board.SubmitAsync(import, stop))
+            {
+                throw new CommandException(
+                    $"The file {_directory.PathOf(file.Name)} and the replicated store both have changes to "
+                        + $"{file.Row}. Move the file away to keep the replicated values, or use --store files."
+                );
+            }
+        }
+
+        WriteRecord(file, new ExportRecord(content));
+        _contents[file.Row] = content;
+    }
+
+    private IReadOnlyDictionary<string, Mark>? ReadRow(ScoreFile file) =>
+        _board.Read(state => state.Rows.GetValueOrDefault(file.Row));
+
+    /// <summary>The record of another cluster is ignored, because this one may never have had those values.</summary>
+    private ExportRecord? ReadRecord(ScoreFile file) =>
+        _directory.Read(RecordName(file))?.Split('\n') is [var topicId, var content, var pending] && topicId == _topicId
+            ? new ExportRecord(content, pending)
+            : null;
+
+    private void WriteRecord(ScoreFile file, ExportRecord record) =>
+        _directory.Replace(RecordName(file), $"{_topicId}\n{record.Content}\n{record.Pending}");
+
+    /// <summary>What a file held when it last agreed with the cluster. It is stored beside the file.</summary>
+    /// <param name="Content">The content that was last exported or imported. It is empty if there was none.</param>
+    /// <param name="Pending">The content that is about to replace it. It is empty between exports.</param>
+    private sealed record ExportRecord(string Content, string Pending = "");
 }

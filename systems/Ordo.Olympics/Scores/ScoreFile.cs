@@ -20,9 +20,9 @@ internal sealed record ScoreFile(string Row, IReadOnlyList<string> Columns, stri
         return new JsonArray(values, times).ToJsonString();
     }
 
-    /// <param name="directory">The directory of the file, for the error message.</param>
+    /// <param name="path">The path of the file, for the error message.</param>
     /// <exception cref="CommandException">The content is invalid.</exception>
-    public IReadOnlyDictionary<string, Mark> Parse(ReadOnlySpan<byte> content, string directory)
+    public IReadOnlyDictionary<string, Mark> Parse(string content, string path)
     {
         JsonNode? root;
         try
@@ -36,7 +36,7 @@ internal sealed record ScoreFile(string Row, IReadOnlyList<string> Columns, stri
 
         return (root is JsonArray and [var values, var times] ? ParseRow(values, times) : null)
             ?? throw new CommandException(
-                $"The score file {Path.Combine(directory, Name)} is invalid. Repair it, or delete it to start from 0."
+                $"The score file {path} is invalid. Repair it, or delete it to discard its values."
             );
     }
 

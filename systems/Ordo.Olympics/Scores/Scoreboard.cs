@@ -11,12 +11,20 @@ internal enum ChangeKind
 {
     Set,
     Add,
-    SetIfNew,
+
+    /// <summary>Sets a row from its file, unless it differs from <see cref="Change.Expected"/>.</summary>
+    Import,
 }
 
 /// <summary>New scores of an event, or more medals of a team.</summary>
 /// <param name="Row">The event or the team.</param>
-internal sealed record Change(string Row, IReadOnlyDictionary<string, Mark> Marks, ChangeKind Kind = ChangeKind.Set)
+/// <param name="Expected">The row that an import replaces, or null if the row was never written.</param>
+internal sealed record Change(
+    string Row,
+    IReadOnlyDictionary<string, Mark> Marks,
+    ChangeKind Kind = ChangeKind.Set,
+    IReadOnlyDictionary<string, Mark>? Expected = null
+)
 {
     /// <summary>Returns a copy of a row with this change applied. A row that was never written is null.</summary>
     public IReadOnlyDictionary<string, Mark> ApplyTo(IReadOnlyDictionary<string, Mark>? row)
@@ -40,7 +48,7 @@ internal sealed class Scoreboard : IReplicated<Change, bool>
     /// <summary>A row is never changed, but another one put in its place: so a reader may keep it.</summary>
     public Dictionary<string, IReadOnlyDictionary<string, Mark>> Rows { get; init; } = [];
 
-    /// <summary>The last change of any kind.</summary>
+    /// <summary>The last score or medal that Cacofonix sent.</summary>
     public Change? Newest { get; set; }
 
     /// <summary>The number of the last update in <see cref="Latest"/>. Updates are numbered consecutively.</summary>
@@ -62,13 +70,18 @@ internal sealed class Scoreboard : IReplicated<Change, bool>
     /// <summary>Returns whether anything changed.</summary>
     public bool Apply(Change command)
     {
-        if (command.Kind == ChangeKind.SetIfNew && Rows.ContainsKey(command.Row))
+        var row = Rows.GetValueOrDefault(command.Row);
+        if (command.Kind == ChangeKind.Import && !AreEqual(row, command.Expected))
         {
             return false;
         }
 
-        Rows[command.Row] = command.ApplyTo(Rows.GetValueOrDefault(command.Row));
-        Newest = command;
+        Rows[command.Row] = command.ApplyTo(row);
+        if (command.Kind != ChangeKind.Import)
+        {
+            Newest = command;
+        }
+
         if (command.Kind == ChangeKind.Set)
         {
             Sets++;
@@ -78,4 +91,7 @@ internal sealed class Scoreboard : IReplicated<Change, bool>
 
         return true;
     }
+
+    private static bool AreEqual(IReadOnlyDictionary<string, Mark>? row, IReadOnlyDictionary<string, Mark>? other) =>
+        row is null || other is null ? row == other : row.ToHashSet().SetEquals(other);
 }

@@ -1,0 +1,80 @@
+using System.Text;
+using Ordo.CommandLine;
+using Ordo.Storage;
+
+namespace Ordo.Olympics.Scores;
+
+/// <summary>The directory of the score files. One database at a time holds its lock, whichever store it uses.</summary>
+internal sealed class ScoreDirectory(IDisk disk) : IDisposable
+{
+    private const int MaxFileBytes = 4096;
+
+    private readonly StorageLock _lock = StorageLock.Take(disk);
+
+    /// <summary>Locks a directory, which is created if it is missing.</summary>
+    /// <exception cref="CommandException">The directory is in use or inaccessible.</exception>
+    public static ScoreDirectory Open(string path)
+    {
+        try
+        {
+            return new ScoreDirectory(PosixDisk.CreateDirectory(path));
+        }
+        catch (DirectoryLockedException)
+        {
+            throw new CommandException(
+                $"The directory {path} is in use by another database. Stop it, or choose another with --files."
+            );
+        }
+        catch (IOException error)
+        {
+            throw new CommandException($"Cannot open the score files in {path}: {error.Message}");
+        }
+    }
+
+    /// <summary>Returns the row that a score file holds, or null if the file does not exist.</summary>
+    /// <exception cref="CommandException">The file is invalid or cannot be read.</exception>
+    public IReadOnlyDictionary<string, Mark>? Load(ScoreFile file) =>
+        Read(file.Name) is { } content ? file.Parse(content, PathOf(file.Name)) : null;
+
+    /// <summary>Returns the content of a file, or null if it does not exist.</summary>
+    /// <exception cref="CommandException">The file cannot be read.</exception>
+    public string? Read(string name)
+    {
+        try
+        {
+            if (!disk.List().Contains(name))
+            {
+                return null;
+            }
+
+            using var file = disk.Open(name, FileAccess.Read);
+            var content = new byte[MaxFileBytes];
+            var length = file.Read(0, content);
+            return Encoding.UTF8.GetString(content, 0, length);
+        }
+        catch (IOException error)
+        {
+            throw new CommandException($"Cannot read {PathOf(name)}: {error.Message}");
+        }
+    }
+
+    /// <summary>Replaces a file durably, so that a crash leaves either its old or its new content.</summary>
+    public void Replace(string name, string content)
+    {
+        var temporary = $"{name}.new";
+        disk.Delete(temporary);
+        using (var file = disk.Create(temporary))
+        {
+            file.Write(0, Encoding.UTF8.GetBytes(content));
+            file.Flush();
+        }
+
+        disk.Rename(temporary, name);
+        disk.FlushDirectory();
+    }
+
+    /// <summary>Returns the path of a file, for error messages.</summary>
+    public string PathOf(string name) => Path.Combine($"{disk}", name);
+
+    public void Dispose() => _lock.Dispose();
+}
