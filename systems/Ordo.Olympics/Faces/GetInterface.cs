@@ -20,6 +20,9 @@ internal sealed class GetInterface(IReadOnlyDictionary<(string Name, int Words),
     /// <summary>For a method that takes any number of words.</summary>
     public const int Any = -1;
 
+    private const string NoQuorum =
+        "No quorum of the cluster responded (by default, two of the database and front ends 0 and 1).";
+
     /// <summary>Names stay as they are: the header below keeps browsers from reading an answer as a page.</summary>
     private static readonly JsonSerializerOptions Plain = new()
     {
@@ -56,8 +59,9 @@ internal sealed class GetInterface(IReadOnlyDictionary<(string Name, int Words),
         {
             var reason = failure switch
             {
-                OrdoNotDoneException => "Too few of the servers that keep the scores answer: nothing was done",
-                OrdoException => "Too few of the servers that keep the scores answer: it may be done, or not",
+                OrdoRefusedException => failure.Message,
+                OrdoNotDoneException => $"{NoQuorum} Nothing was changed. Try again later.",
+                OrdoUnknownException => $"{NoQuorum} The outcome is unknown. Read the value before you retry.",
                 _ => failure.Message,
             };
             return new JsonObject { ["response"] = "failure", ["message"] = reason };
