@@ -78,6 +78,11 @@ class Peer:
         self.outbox.put(arguments)
         self.receive(*arguments)
 
+    def joined(self, clock):
+        """Multicast calls can arrive before the response to joinMulticast, so the clock may already be ahead."""
+        with self.lock:
+            self.clock = max(self.clock, clock)
+
     def submit(self):
         with self.lock:
             self.clock += 1
@@ -123,10 +128,11 @@ def calls_from_outside_the_group_are_rejected():
 
 
 def delivery_waits_for_the_acknowledgment():
-    peer.clock = succeeds(first, "joinMulticast", PID, peer.address, secret)["clock"]
+    response = succeeds(first, "joinMulticast", PID, peer.address, secret)
     succeeds(first, "getScore", "Luge")
     until(lambda: len(peer.delivered) == 1)  # Both front ends have acknowledged, but our acknowledgment has not left.
     assert all_delivered(1)
+    peer.joined(response["clock"])  # The response is handled late, as if the multicast had overtaken it.
     peer.may_send.set()
     until(lambda: all_delivered(2))
 
