@@ -56,6 +56,50 @@ public sealed class MixedClusterTests
         await AssertAllHaveAsync(servers, "first", "second", "third", "fourth");
     }
 
+    [Fact]
+    public async Task The_foreign_server_stores_a_no_op_with_its_term_and_votes_in_the_next_election()
+    {
+        // This is far above any term that server 0 can reach alone while the test starts.
+        const int OldTerm = 10_000;
+        await using var servers = new RaftServers(3, started: 1);
+
+        // The test acts as leader 1, which sends an entry to server 0 and crashes before it commits the entry.
+        var entry = new
+        {
+            index = 1,
+            term = OldTerm,
+            command = (string[])["first", "first value"],
+        };
+        var append = new
+        {
+            term = OldTerm,
+            id = 1,
+            entries = new[] { entry },
+        };
+        await Until.TrueAsync("server 0 accepts the entry", async () =>
+            await servers.CallAsync(0, "RaftService/AppendEntries", append)
+            == $$"""{"term": {{OldTerm}}, "result": true}"""
+        );
+
+        // Only server 0 campaigns. It wins with the Python server's vote, and needs a no-op to commit the entry.
+        servers.StartLab7(Foreign);
+        await AssertAllHaveAsync(servers, "first");
+        var (_, term) = await servers.LeaderAsync();
+        await servers[Foreign].LineAsync(line => line.StartsWith("Stored 2", StringComparison.Ordinal));
+        Assert.Equal(
+            [$"""Stored 1 {OldTerm} ["first", "first value"]""", $"""Stored 2 {term} ["", ""]"""],
+            servers[Foreign].Output.Where(line => line.StartsWith("Stored", StringComparison.Ordinal))
+        );
+
+        // Server 1 then needs the vote of the Python server, which compares the term of the no-op with its own copy.
+        servers.Start(1);
+        await AssertAllHaveAsync(servers, "first");
+        await servers.KillAsync(0);
+        await AssertAllFollowAsync(servers, leader: 1);
+        await SetAsync(servers, through: 1, "second");
+        await AssertAllHaveAsync(servers, "first", "second");
+    }
+
     private static async Task<RaftServers> StartAsync()
     {
         var servers = new RaftServers(3, started: 0);
