@@ -28,7 +28,15 @@ internal sealed class FilesBootstrapScenario
         _world = new World<Message>(_random, _servers, CreateNode, ChannelKind.Fifo, trace);
 
         INode<Message> CreateNode(int server, IReadOnlyList<byte[]> records) =>
-            createNode(new(server, _servers, FirstId: _random.Between(1, long.MaxValue / 2)), records);
+            createNode(
+                new(
+                    server,
+                    _servers,
+                    FirstId: _random.Between(1, long.MaxValue / 2),
+                    Token: _random.Between(1, long.MaxValue / 2)
+                ),
+                records
+            );
     }
 
     public static void Run(ulong seed, TextWriter? trace, FilesScenario.NodeFactory createNode) =>

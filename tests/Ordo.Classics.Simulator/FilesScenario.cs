@@ -52,7 +52,8 @@ internal sealed class FilesScenario
         INode<Message> CreateNode(int server, IReadOnlyList<byte[]> records)
         {
             var firstId = _random.Between(1, long.MaxValue / 2);
-            return createNode(new(server, _servers, firstId) { ReplayWindowBytes = replayWindowBytes }, records);
+            var token = _random.Between(1, long.MaxValue / 2);
+            return createNode(new(server, _servers, firstId, token) { ReplayWindowBytes = replayWindowBytes }, records);
         }
     }
 

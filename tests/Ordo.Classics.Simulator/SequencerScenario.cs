@@ -133,7 +133,8 @@ internal sealed class SequencerScenario
     {
         if (number == Sequencer)
         {
-            return _decorate(number, new SequencerNode(_servers, records));
+            var window = _random.Chance(0.2) ? 2 : ServerProgress.MaxInFlight;
+            return _decorate(number, new SequencerNode(_servers, records, window));
         }
 
         if (number == _foreignServer)

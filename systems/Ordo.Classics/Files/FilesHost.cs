@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Ordo.Classics.Hosting;
@@ -23,6 +24,7 @@ internal sealed class FilesHost
     private FilesHost(
         FilesNode node,
         IReadOnlyList<FilesServer> peers,
+        long token,
         Journal journal,
         HistoryFile historyFile,
         Action<string> print,
@@ -32,7 +34,7 @@ internal sealed class FilesHost
         _historyFile = historyFile;
         _loop = new NodeLoop<Message>(node, journal, Send, print);
         _serverPort = new ServerPort(peers, _loop, stop);
-        _leaderPort = new LeaderPort(peers, node.Token, _loop, stop);
+        _leaderPort = new LeaderPort(peers, token, _loop, stop);
         _clientPort = new ClientPort(_loop, print, stop);
     }
 
@@ -49,13 +51,14 @@ internal sealed class FilesHost
     {
         var numbers = servers.Select(server => server.Number).Order().ToList();
         var firstId = Random.Shared.NextInt64(1, long.MaxValue / 2);
-        var options = new FilesNodeOptions(self.Number, numbers, firstId);
+        var token = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & (long.MaxValue / 2);
+        var options = new FilesNodeOptions(self.Number, numbers, firstId, token);
         using var journal = OpenJournal(directory, options, out var node);
         ImportHistory(node, historyPath, print);
         using var historyFile = new HistoryFile($"server_{self.Number}.history", print);
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var peers = servers.Where(server => server != self).ToList();
-        var host = new FilesHost(node, peers, journal, historyFile, print, stopping.Token);
+        var host = new FilesHost(node, peers, token, journal, historyFile, print, stopping.Token);
 
         // Each port has a listener of its own, so a flood on one cannot use up the connections of another.
         await using var serverListener = new ServerPorts(MaxPeerConnections);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net;
+using Ordo.Classics.Hosting;
 using Ordo.Classics.Machine.Primary;
 using Ordo.CommandLine;
 using Ordo.Hosting;
@@ -61,6 +62,12 @@ internal static class PrimaryCommand
     )
     {
         var config = options.Config;
+        if (processArguments is null)
+        {
+            // Each server connects to every other one. It also has two ports, a journal and a few clients.
+            FileDescriptors.Require(connections: config.Servers * (config.Servers + 5), config.Servers);
+        }
+
         await using var log = new ServerLog(console, LogFile);
         await using var controller = await ListenAsControllerAsync(config, stop);
         log.Info($"Controller Node started on {config.Address}:{config.ControllerPort}");

@@ -42,12 +42,14 @@ internal sealed class DataDirectory
     /// missing counter means a first start.
     /// </remarks>
     /// <param name="ports">The ports of the configured servers.</param>
+    /// <param name="window">How many IDs may await the acknowledgment of one server.</param>
     /// <param name="hasExternalServers">Whether the servers run on their own, with journals that are unknown.</param>
     /// <param name="continueAfter">The last ID that was issued according to the user, or null.</param>
     /// <param name="node">The restored sequencer.</param>
     /// <exception cref="CommandException">A journal cannot be used, or the last ID is unknown.</exception>
     public Journal OpenSequencer(
         IEnumerable<int> ports,
+        int window,
         bool hasExternalServers,
         long? continueAfter,
         out SequencerNode node
@@ -81,7 +83,7 @@ internal sealed class DataDirectory
             // start must not mistake that for a lost counter.
             var record = saved.ToBytes();
             journal.Write([record], replacesRecords: true);
-            return new SequencerNode(ports, [record]);
+            return new SequencerNode(ports, [record], window);
         }
     }
 

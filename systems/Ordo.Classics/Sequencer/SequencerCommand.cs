@@ -113,10 +113,16 @@ internal static class SequencerCommand
         CancellationToken stop
     )
     {
-        SequencerHost.CheckFileDescriptors(config.Servers);
+        var window = SequencerHost.ChooseWindow(config.Servers);
         var data = new DataDirectory(dataPath);
         var hasExternalServers = placement == ServerPlacement.External;
-        using var journal = data.OpenSequencer(config.ServerPorts, hasExternalServers, continueAfter, out var node);
+        using var journal = data.OpenSequencer(
+            config.ServerPorts,
+            window,
+            hasExternalServers,
+            continueAfter,
+            out var node
+        );
         using var clients = SequencerHost.Listen(config.Address);
         var sequencer = new SequencerHost(node, journal, config.ServerAddresses, print);
         await (

@@ -29,18 +29,14 @@ internal sealed class SequencerHost
         _print = print;
     }
 
-    /// <summary>Checks that the connections to the servers fit into the half of the table that clients leave.</summary>
+    /// <summary>Returns the largest window whose connections fit into half of the connection table.</summary>
     /// <exception cref="CommandException">The process may not open enough files.</exception>
-    public static void CheckFileDescriptors(int servers)
+    public static int ChooseWindow(int servers)
     {
-        var capacity = 2 * servers * ServerProgress.MaxInFlight;
-        if (ConnectionTable.Shared.Capacity < capacity)
-        {
-            throw new CommandException(
-                $"The limit of open files is too low for {servers} servers. "
-                    + $"Raise it with 'ulimit -n {ConnectionTable.FileDescriptorsFor(capacity)}', or use fewer servers."
-            );
-        }
+        // A server in this process needs three descriptors for its port and its journal. They come from the half
+        // of the outgoing budget that the windows leave.
+        FileDescriptors.Require(connections: 6 * servers, servers);
+        return Math.Min(ServerProgress.MaxInFlight, ConnectionTable.Shared.Capacity / 2 / servers);
     }
 
     /// <summary>Opens the client port.</summary>

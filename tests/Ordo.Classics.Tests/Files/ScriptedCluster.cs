@@ -134,7 +134,10 @@ internal sealed class ScriptedCluster
 
     private void Boot(int server, Transaction[]? importedHistory)
     {
-        var options = new FilesNodeOptions(server, Servers, FirstId: ++_nextId << 32) { ReplayWindowBytes = 100 };
+        var options = new FilesNodeOptions(server, Servers, FirstId: ++_nextId << 32, Token: 1000 + _nextId)
+        {
+            ReplayWindowBytes = 100,
+        };
         _nodes[server] = new FilesNode(options, [.. _disks[server]]) { ImportedHistory = importedHistory };
         Step(server, (node, effects) => node.Start(_now, effects));
     }

@@ -33,12 +33,15 @@ public sealed class FloodTests : IDisposable
         Assert.Empty(sequencer.Errors);
     }
 
-    [Fact]
-    public async Task The_sequencer_names_the_limit_of_open_files_that_its_servers_need()
+    [Theory]
+    [InlineData("sequencer --servers 48", 976)]
+    [InlineData("primary", 1900)]
+    public async Task Too_many_servers_are_rejected_with_the_limit_that_they_need(string arguments, int limit)
     {
-        await using var sequencer = Start(_folder, "sequencer --servers 48");
-        Assert.Equal(1, await sequencer.ExitAsync());
-        Assert.Contains("'ulimit -n 2320'", Assert.Single(sequencer.Errors), StringComparison.Ordinal);
+        File.WriteAllText(_folder["config.json"], """{"NO_OF_SERVERS": 25}""");
+        await using var program = Start(_folder, arguments);
+        Assert.Equal(1, await program.ExitAsync());
+        Assert.Contains($"'ulimit -n {limit}'", Assert.Single(program.Errors), StringComparison.Ordinal);
     }
 
     [Fact]

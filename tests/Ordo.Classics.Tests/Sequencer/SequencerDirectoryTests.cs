@@ -52,7 +52,9 @@ public sealed class SequencerDirectoryTests : IDisposable
     /// <summary>Opens the directory as the sequencer does, and returns the counter that is then stored.</summary>
     private long Start(bool hasExternalServers, long? continueAfter = null)
     {
-        new DataDirectory(_folder.Path).OpenSequencer([Port], hasExternalServers, continueAfter, out _).Dispose();
+        new DataDirectory(_folder.Path)
+            .OpenSequencer([Port], window: 1, hasExternalServers, continueAfter, out _)
+            .Dispose();
         using var journal = Journal.Open(_folder["sequencer"], out var records);
         return SequencerRecord.Read(records).LastIssued;
     }

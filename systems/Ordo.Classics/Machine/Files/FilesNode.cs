@@ -6,10 +6,11 @@ namespace Ordo.Classics.Machine.Files;
 /// <param name="Self">The number of this server.</param>
 /// <param name="Servers">The numbers of all servers.</param>
 /// <param name="FirstId">
-/// A large random number, drawn at every start. It is the server's token. Request IDs and session IDs count up from it,
-/// so they differ from those of other servers and of earlier runs without being stored.
+/// A large random number, drawn at every start. Request IDs and session IDs count up from it, so they differ from those
+/// of other servers and of earlier runs without being stored.
 /// </param>
-internal sealed record FilesNodeOptions(int Self, IReadOnlyList<int> Servers, long FirstId)
+/// <param name="Token">The server's <see cref="NodeContext.Token"/>. No other number may reveal it.</param>
+internal sealed record FilesNodeOptions(int Self, IReadOnlyList<int> Servers, long FirstId, long Token)
 {
     /// <summary>How much history the leader sends to a follower before the follower must confirm the receipt.</summary>
     public int ReplayWindowBytes { get; init; } = 256 * 1024;
@@ -46,14 +47,11 @@ internal sealed class FilesNode : INode<Message>
     public FilesNode(FilesNodeOptions options, IReadOnlyList<byte[]> records)
     {
         _options = options;
-        _context = new NodeContext(options.Self, options.Servers, token: options.FirstId);
+        _context = new NodeContext(options.Self, options.Servers, options.Token);
         _history = new History(_context, records);
         _election = new BullyElection(_context, _history);
         _nextId = options.FirstId + 1;
     }
-
-    /// <inheritdoc cref="NodeContext.Token"/>
-    public long Token => _context.Token;
 
     /// <summary>Whether this server can start from a history file.</summary>
     /// <remarks>

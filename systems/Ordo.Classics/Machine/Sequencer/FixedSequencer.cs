@@ -36,15 +36,16 @@ internal sealed class SequencerNode : INode<SequencerMessage>
 
     /// <param name="ports">The ports of the servers, which are also their node numbers.</param>
     /// <param name="records">The persisted records.</param>
+    /// <param name="window">How many IDs may await the acknowledgment of one server.</param>
     /// <exception cref="FormatException">The records are not those of a sequencer.</exception>
-    public SequencerNode(IEnumerable<int> ports, IReadOnlyList<byte[]> records)
+    public SequencerNode(IEnumerable<int> ports, IReadOnlyList<byte[]> records, int window = ServerProgress.MaxInFlight)
     {
         var saved = SequencerRecord.Read(records);
         _lastIssued = saved.LastIssued;
         _lastAnswered = saved.LastAnswered;
         _servers = ports.ToDictionary(
             port => (long)port,
-            port => new ServerProgress(port, saved.Acknowledged.GetValueOrDefault(port))
+            port => new ServerProgress(port, saved.Acknowledged.GetValueOrDefault(port), window)
         );
         _formerServers = saved
             .Acknowledged.Where(server => !_servers.ContainsKey(server.Key))

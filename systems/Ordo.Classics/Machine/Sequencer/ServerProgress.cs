@@ -19,11 +19,12 @@ namespace Ordo.Classics.Machine.Sequencer;
 /// </remarks>
 /// <param name="port">The server's port, which is also its node number.</param>
 /// <param name="acknowledged">The last ID that the server is known to have delivered.</param>
-internal sealed class ServerProgress(int port, long acknowledged)
+/// <param name="window">How many IDs may await acknowledgment, from 1 to <see cref="MaxInFlight"/>.</param>
+internal sealed class ServerProgress(int port, long acknowledged, int window)
 {
     /// <summary>
-    /// How many IDs may await acknowledgment. A window lets a server cover several IDs with one flush. It fits in the
-    /// listen backlog of the original servers, because an overflow would delay a connection by a second.
+    /// The largest window. A window lets a server cover several IDs with one flush. This one fits in the listen
+    /// backlog of the original servers, because an overflow would delay a connection by a second.
     /// </summary>
     public const int MaxInFlight = 10;
 
@@ -47,7 +48,7 @@ internal sealed class ServerProgress(int port, long acknowledged)
 
     private enum State
     {
-        /// <summary>IDs are sent in order, up to <see cref="MaxInFlight"/> at a time.</summary>
+        /// <summary>IDs are sent in order, as far as the window allows.</summary>
         Streaming,
 
         /// <summary>A connection has failed. Nothing is sent for <see cref="RetryDelay"/>.</summary>
@@ -90,7 +91,7 @@ internal sealed class ServerProgress(int port, long acknowledged)
             return;
         }
 
-        var last = Math.Min(lastIssued, Acknowledged + MaxInFlight);
+        var last = Math.Min(lastIssued, Acknowledged + window);
 
         // A replay stops before the probe until the gap is filled. The server then acknowledges the probe and whatever
         // it has queued behind it, so these IDs need not be sent twice.
