@@ -70,7 +70,9 @@ public sealed class PrimaryFailureTests : IAsyncDisposable
         var blocked = _cluster.GetIdAsync(server: 1);
 
         // Server 1 has multicast the request, failed to reach server 3, and skipped the ID that it had reserved.
-        await WaitForAsync(servers[1], "Updated id from 1 to 2 on server 1");
+        await WaitForAsync(servers[1], "skipped ID 2, which an interrupted epoch may have issued on another server");
+        await WaitForAsync(servers[1], "Server 1 is waiting for server 3, because multicast needs all servers");
+        Assert.DoesNotContain("Updated id from 1 to 2 on server 1", MessagesOf(servers[1]));
         Assert.False(blocked.IsCompleted);
         await _cluster.StartServersAsync([3], options);
         Assert.True(await blocked > 2);

@@ -42,6 +42,9 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? stored) 
     /// <summary>The ID of the last delivered request.</summary>
     private long _lastId = stored?.LastId ?? 0;
 
+    /// <summary>How many servers were missing when this server last reported them in this epoch.</summary>
+    private int _reportedMissingCount;
+
     private bool _isReady;
     private bool _hasReportedForeignServer;
 
@@ -51,6 +54,8 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? stored) 
 
     /// <summary>The highest ID that any server can have delivered, given what this one has acknowledged.</summary>
     private long Reserved => _lastId + _multicast.HoldBackQueue.Count;
+
+    private IEnumerable<int> MissingPeers => settings.Peers.Where(peer => !_joined.ContainsKey(peer));
 
     public void Start(Instant now, Effects<Message> effects)
     {
@@ -103,6 +108,7 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? stored) 
         else
         {
             InvitePeers(effects);
+            ReportMissingPeers(effects);
         }
     }
 
@@ -209,7 +215,8 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? stored) 
         {
             _lastProgressAt = now;
             effects.Print($"Server {Self} delivered request {message.Timestamp} of epoch {_epoch.Number}");
-            RaiseLastId(_lastId + 1, effects);
+            effects.Print($"Updated id from {_lastId} to {_lastId + 1} on server {Self}");
+            _lastId++;
             if (message.Timestamp.Sender == Self)
             {
                 _inFlight--;
@@ -228,12 +235,13 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? stored) 
         _joined.Clear();
         _nextSequence = 0;
         _inFlight = 0;
+        _reportedMissingCount = 0;
         foreach (var request in _clients.All)
         {
             request.SentAt = null;
         }
 
-        RaiseLastId(epoch.Base, effects);
+        SkipToEpochBase(effects);
 
         // An empty directory stays empty until there is an ID to store, so that it is not mistaken for a valid copy.
         if (stored is not null || Reserved > 0)
@@ -246,19 +254,38 @@ internal sealed class MulticastNode(NodeSettings settings, ServerState? stored) 
 
     private void InvitePeers(Effects<Message> effects)
     {
-        foreach (var peer in settings.Peers.Where(peer => !_joined.ContainsKey(peer)))
+        foreach (var peer in MissingPeers)
         {
             effects.Send(Address.Node(peer), new Join(_epoch, IsResponse: false));
         }
     }
 
-    private void RaiseLastId(long id, Effects<Message> effects)
+    /// <summary>Names the servers that hold up this server's clients, once for each set of them in an epoch.</summary>
+    private void ReportMissingPeers(Effects<Message> effects)
     {
-        if (id > _lastId)
+        var missing = MissingPeers.ToList();
+        if (missing.Count == 0 || missing.Count == _reportedMissingCount || !_clients.All.Any())
         {
-            effects.Print($"Updated id from {_lastId} to {id} on server {Self}");
-            _lastId = id;
+            return;
         }
+
+        _reportedMissingCount = missing.Count;
+        var servers = missing is [var only] ? $"server {only}" : $"servers {string.Join(", ", missing)}";
+        effects.Print($"Server {Self} is waiting for {servers}, because multicast needs all servers");
+    }
+
+    /// <summary>Passes over the IDs of earlier epochs. Another server may or may not have delivered them.</summary>
+    private void SkipToEpochBase(Effects<Message> effects)
+    {
+        if (_epoch.Base <= _lastId)
+        {
+            return;
+        }
+
+        var first = _lastId + 1;
+        var ids = first == _epoch.Base ? $"ID {first}" : $"IDs {first} to {_epoch.Base}";
+        effects.Print($"Server {Self} skipped {ids}, which an interrupted epoch may have issued on another server");
+        _lastId = _epoch.Base;
     }
 
     private void Persist(Effects<Message> effects) =>
