@@ -27,6 +27,9 @@ internal sealed class ServerSender(IPEndPoint server, NodeLoop<SequencerMessage>
     private readonly Channel<long> _queue = Channel.CreateBounded<long>(MaxQueued);
     private readonly Address _node = Address.Node(server.Port);
 
+    /// <summary>Whether an invalid response has been printed since the server's last acknowledgment.</summary>
+    private bool _hasPrintedInvalidResponse;
+
     /// <summary>Queues an ID. If the queue is full, the ID is dropped, and the sequencer resends it later.</summary>
     public void Send(long id) => _queue.Writer.TryWrite(id);
 
@@ -120,11 +123,13 @@ internal sealed class ServerSender(IPEndPoint server, NodeLoop<SequencerMessage>
             connection.Close(timeout: 0);
             if (Wire.ParseAcknowledgment(response.Span, id) is { } acknowledged)
             {
+                Volatile.Write(ref _hasPrintedInvalidResponse, false);
                 print($"{server.Port} Server is sending the id b'{Encoding.ASCII.GetString(response.Span).Trim()}'");
                 await loop.ReceiveAsync(_node, SequencerMessage.Acknowledgment(acknowledged), stop);
             }
             else
             {
+                PrintInvalidResponse(response.Span, id);
                 await loop.ReceiveAsync(_node, SequencerMessage.Unanswered(id), stop);
             }
         }
@@ -135,6 +140,18 @@ internal sealed class ServerSender(IPEndPoint server, NodeLoop<SequencerMessage>
         finally
         {
             connection.Dispose();
+        }
+    }
+
+    private void PrintInvalidResponse(ReadOnlySpan<byte> response, long id)
+    {
+        // An empty response is normal, because an original server closes the connection of an early ID.
+        if (!response.IsEmpty && !Interlocked.Exchange(ref _hasPrintedInvalidResponse, true))
+        {
+            print(
+                $"Server {server.Port} responded with {Wire.Quote(response)} instead of b'{id}'. "
+                    + "A server must respond with the ID that it received."
+            );
         }
     }
 }

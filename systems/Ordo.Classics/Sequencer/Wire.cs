@@ -9,7 +9,23 @@ internal static class Wire
     /// <summary>The size of the buffer with which the original programs read a message.</summary>
     public const int MaxMessageBytes = 1024;
 
+    /// <summary>How much of a message appears in a console line.</summary>
+    private const int MaxQuotedBytes = 40;
+
     public static byte[] Encode(long id) => Encoding.ASCII.GetBytes(id.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>Formats the start of a message for the console, like a Python bytes literal.</summary>
+    public static string Quote(ReadOnlySpan<byte> message)
+    {
+        var text = new StringBuilder();
+        foreach (var value in message[..Math.Min(message.Length, MaxQuotedBytes)])
+        {
+            var isPlain = (char)value is >= ' ' and <= '~' and not ('\\' or '\'');
+            text.Append(isPlain ? $"{(char)value}" : $"\\x{value:x2}");
+        }
+
+        return message.Length > MaxQuotedBytes ? $"b'{text}'..." : $"b'{text}'";
+    }
 
     /// <summary>Parses the ID that a sequencer sent. Surrounding whitespace is ignored.</summary>
     /// <returns>The ID, or null if the message is not a positive 64-bit number.</returns>

@@ -149,6 +149,21 @@ public sealed partial class SequencerTests : IDisposable
     }
 
     [Fact]
+    public async Task An_invalid_response_is_printed_once_although_the_ID_is_sent_again()
+    {
+        await using var server = await StartForeignServerAsync(server: 0, "ack");
+        await using var sequencer = await StartAsync(servers: 1, FirstExternalStart);
+        Assert.Equal([1], await GetIdsAsync(1));
+
+        var expected = $"Server {PortOf(0)} responded with b'ACK' instead of b'1'.";
+        await sequencer.LineAsync(line => line.StartsWith(expected, StringComparison.Ordinal));
+        await Until.TrueAsync("the ID has been sent three times", () =>
+            sequencer.Output.Count(line => line == $"Broadcasting to server {PortOf(0)}") >= 3
+        );
+        Assert.Single(sequencer.Output, line => line.StartsWith(expected, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task A_server_whose_data_was_deleted_gets_all_IDs_again()
     {
         await using var before = await StartServerAsync(server: 0, "--data", "before");

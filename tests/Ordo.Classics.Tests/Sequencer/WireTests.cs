@@ -29,4 +29,11 @@ public sealed class WireTests
     [InlineData("", null)]
     public void An_acknowledgment_is_a_run_of_IDs_that_starts_with_the_one_sent(string response, long? last) =>
         Assert.Equal(last, Wire.ParseAcknowledgment(Encoding.ASCII.GetBytes(response), sentId: 9));
+
+    [Fact]
+    public void A_quoted_message_is_escaped_and_truncated()
+    {
+        Assert.Equal(@"b'OK\x0a\x1b\x27\x5c\xff'", Wire.Quote([.. "OK\n\e'\\"u8, 0xff]));
+        Assert.Equal($"b'{new string('x', 40)}'...", Wire.Quote(Encoding.ASCII.GetBytes(new string('x', 41))));
+    }
 }

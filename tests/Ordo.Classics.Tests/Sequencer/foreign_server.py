@@ -4,6 +4,7 @@ Arguments: the port and a mode.
   original  Has the faults of the original server. It closes the connection of an early ID, writes all IDs that become
             deliverable to the current connection, crashes on an empty message, and is blocked forever by a duplicate.
   correct   Keeps the connection of an early ID open until the ID is delivered, and acknowledges duplicates.
+  ack       Responds with "ACK" instead of the ID.
 
 Prints "ready", and then "received <bytes>" for each message and "delivered <id>" for each delivery.
 """
@@ -46,7 +47,12 @@ def handle_correctly(connection, number):
             acknowledge(sender, number)
 
 
-handle = {"original": handle_with_faults, "correct": handle_correctly}[mode]
+def handle_with_ack(connection, _):
+    with connection, contextlib.suppress(OSError):
+        connection.sendall(b"ACK")
+
+
+handle = {"original": handle_with_faults, "correct": handle_correctly, "ack": handle_with_ack}[mode]
 with socket.create_server(("127.0.0.1", port), backlog=10) as listener:
     print("ready")
     while True:

@@ -114,7 +114,7 @@ internal sealed class SequencerNode : INode<SequencerMessage>
         if (server.IsLive && (server.IsRecovering || isSilent))
         {
             server.IsLive = false;
-            effects.Print($"Server {server.Port} does not answer. Clients no longer wait for it.");
+            effects.Print($"Server {server.Port} has not acknowledged an ID. Clients no longer wait for it.");
         }
     }
 
