@@ -141,6 +141,14 @@ internal static class PrimaryCommand
             return await client.CallAsync(new XmlRpcCall(IdServer.GetIdMethod, []), ClientTimeout, cancellation);
         }
         catch (XmlRpcFaultException fault)
+            when (fault.Message == XmlRpcFaultException.NotSupported(IdServer.GetIdMethod).Message)
+        {
+            throw new CommandException(
+                $"{server} is not a client port. If it is a server's internal port, use port "
+                    + $"{server.Port + PrimaryConfig.ClientPortOffset}. Each server prints its client port at startup."
+            );
+        }
+        catch (XmlRpcFaultException fault)
         {
             throw new CommandException($"{server} issued no ID: {fault.Message}");
         }
@@ -187,13 +195,18 @@ internal static class PrimaryCommand
 
         public void AddTo(Command command) => Array.ForEach(All, command.Add);
 
-        public ServerOptions Read(ParseResult parsed) =>
-            new(
-                PrimaryConfig.Read(parsed.GetValue(_config)),
+        public ServerOptions Read(ParseResult parsed)
+        {
+            // The controller has already printed the warnings for the processes that it starts.
+            var isChildProcess = parsed.Tokens.Any(token => token.Value == ParentPipe.Word);
+            Action<string> warn = isChildProcess ? _ => { } : ErrorLine.Tell;
+            return new ServerOptions(
+                PrimaryConfig.Read(parsed.GetValue(_config), warn),
                 new DataDirectory(parsed.GetRequiredValue(_data)),
                 Enum.Parse<Protocol>(parsed.GetRequiredValue(_protocol), ignoreCase: true),
                 parsed.GetValue(_failureTimeout) ?? NodeSettings.DefaultFailureTimeout
             );
+        }
 
         /// <summary>Returns the options that were given, so that they can be passed on to a server's process.</summary>
         public List<string> ToArguments(ParseResult parsed)

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using Ordo.CommandLine;
 
 namespace Ordo.Classics.Primary;
@@ -10,24 +9,20 @@ internal sealed record PrimaryConfig
 {
     public const int MaxServers = 25;
 
+    /// <summary>The distance from a server's internal port to its client port.</summary>
+    public const int ClientPortOffset = 1000;
+
     private const string DefaultFile = "config.json";
     private const string Example =
         """{"MASTER_ADDRESS": "127.0.0.1", "MASTER_PORT": 3896, "NO_OF_SERVERS": 3, "PORT_START_RANGE": 5485}""";
 
-    /// <summary>The distance from a server's internal port to its client port.</summary>
-    private const int ClientPortOffset = 1000;
-
     /// <summary>The original's default is 0.0.0.0. The ports have no authentication, so ours is loopback.</summary>
-    [JsonPropertyName("MASTER_ADDRESS")]
     public string Address { get; init; } = "127.0.0.1";
 
-    [JsonPropertyName("MASTER_PORT")]
     public int ControllerPort { get; init; } = 3896;
 
-    [JsonPropertyName("NO_OF_SERVERS")]
     public int Servers { get; init; } = 3;
 
-    [JsonPropertyName("PORT_START_RANGE")]
     public int StartPort { get; init; } = 5485;
 
     public IEnumerable<int> Numbers => Enumerable.Range(1, Servers);
@@ -49,8 +44,10 @@ internal sealed record PrimaryConfig
     }
 
     /// <summary>Reads a file, by default the one in the working directory. Missing keys have their defaults.</summary>
-    /// <exception cref="CommandException">The file is malformed, or a value is out of range.</exception>
-    public static PrimaryConfig Read(string? path)
+    /// <param name="path">The file, or null for the default.</param>
+    /// <param name="warn">Receives a warning for each unknown key.</param>
+    /// <exception cref="CommandException">The file is malformed, or a value is invalid.</exception>
+    public static PrimaryConfig Read(string? path, Action<string> warn)
     {
         if (path is null && !File.Exists(DefaultFile))
         {
@@ -60,13 +57,63 @@ internal sealed record PrimaryConfig
         path ??= DefaultFile;
         try
         {
-            var config = JsonSerializer.Deserialize<PrimaryConfig>(File.ReadAllText(path)) ?? new PrimaryConfig();
+            using var document = JsonDocument.Parse(File.ReadAllText(path));
+            var config = FromJson(document.RootElement, path, warn);
             return config.Validate() is { } error ? throw new CommandException($"{path}: {error}") : config;
         }
         catch (JsonException error)
         {
             throw new CommandException($"{path}, line {(error.LineNumber ?? 0) + 1}: expected JSON such as {Example}.");
         }
+        catch (InvalidOperationException)
+        {
+            // The JSON is not an object, or one of its strings is not valid Unicode.
+            throw new CommandException($"{path}: expected a JSON object such as {Example}.");
+        }
+    }
+
+    private static PrimaryConfig FromJson(JsonElement root, string path, Action<string> warn)
+    {
+        var config = new PrimaryConfig();
+        foreach (var property in root.EnumerateObject())
+        {
+            switch (property.Name)
+            {
+                case "MASTER_ADDRESS":
+                    config = config with { Address = ReadString(property) };
+                    break;
+                case "MASTER_PORT":
+                    config = config with { ControllerPort = ReadInteger(property) };
+                    break;
+                case "NO_OF_SERVERS":
+                    config = config with { Servers = ReadInteger(property) };
+                    break;
+                case "PORT_START_RANGE":
+                    config = config with { StartPort = ReadInteger(property) };
+                    break;
+                default:
+                    warn(
+                        $"{path}: the unknown key '{property.Name}' is ignored. "
+                            + "The keys are MASTER_ADDRESS, MASTER_PORT, NO_OF_SERVERS and PORT_START_RANGE."
+                    );
+                    break;
+            }
+        }
+
+        return config;
+
+        string ReadString(JsonProperty property) =>
+            property.Value.ValueKind == JsonValueKind.String
+                ? property.Value.GetString()!
+                : throw WrongType(property, "a string in double quotes");
+
+        int ReadInteger(JsonProperty property) =>
+            property.Value.ValueKind == JsonValueKind.Number && property.Value.TryGetInt32(out var number)
+                ? number
+                : throw WrongType(property, "a 32-bit integer without quotes");
+
+        CommandException WrongType(JsonProperty property, string expected) =>
+            new($"{path}: {property.Name} is {property.Value.GetRawText()}. Use {expected}.");
     }
 
     private string? Validate()

@@ -119,6 +119,21 @@ public sealed class PrimaryTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task An_unknown_key_is_reported_once_and_an_internal_port_suggests_the_client_port()
+    {
+        var config = _cluster.Folder["config.json"];
+        File.WriteAllText(config, File.ReadAllText(config).Replace("NO_OF_SERVERS", "NO_OF_SERVER"));
+        var controller = await _cluster.StartAsync(["--processes", .. LongTimeout]);
+
+        string[] arguments = ["classic", "primary", "client", "127.0.0.1", $"{_cluster.InternalPort(1)}"];
+        var client = await RunningProgram.RunOrdoAsync(_cluster.Folder.Path, arguments);
+        client.SaysOnly(1, "is not a client port", $"use port {_cluster.ClientPort(1)}");
+
+        Assert.Equal(0, await controller.StopAsync());
+        Assert.Single(controller.Errors, line => line.Contains("unknown key 'NO_OF_SERVER'", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Responses_have_the_published_format()
     {
         await _cluster.StartAsync(LongTimeout);
