@@ -8,6 +8,9 @@ namespace Ordo.Classics.Files;
 /// <summary>The interactive client. It opens one connection for each command.</summary>
 internal static class FilesClient
 {
+    private const string ValidCommands =
+        "The commands are: create FILE, delete FILE, read FILE, append FILE TEXT, sleep SECONDS, exit.";
+
     /// <summary>Reads commands until <c>exit</c> or the end of the input.</summary>
     /// <exception cref="CommandException">The server cannot be reached, or does not respond.</exception>
     public static async Task RunAsync(HostAndPort server, TextReader input, TextWriter output)
@@ -49,6 +52,7 @@ internal static class FilesClient
                     break;
                 default:
                     output.WriteLine($"CLIENT: ERROR: INVALID COMMAND '{line}'");
+                    ErrorLine.Tell(ValidCommands); // Standard output stays the same as the original client's.
                     break;
             }
         }
@@ -64,7 +68,8 @@ internal static class FilesClient
         return Base64Message.Decode(response) is [{ Length: > 0 } text, ..]
             ? text
             : throw new CommandException(
-                $"{server} sent no valid response, so the outcome is unknown. Check that it is the client port of a running server."
+                $"{server} sent no valid response, so the outcome is unknown. Check that it is a client port, which "
+                    + "is the last number in a line of the configuration file (by default 2002, 2102 or 2202)."
             );
     }
 }

@@ -45,6 +45,11 @@ internal static class FilesCommand
                     case []:
                         await RunAllAsync(directory, printer, stop);
                         break;
+                    case var words when words.Contains("--processes"):
+                        throw new CommandException(
+                            "Omit --processes. 'ordo classic files' always runs each server in its own process.",
+                            CommandException.Usage
+                        );
                     case [var number, var config]:
                         await RunOneAsync(number, config, historyPath: null, directory, printer, stop);
                         break;

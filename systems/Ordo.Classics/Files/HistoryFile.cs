@@ -123,7 +123,10 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
             var candidates = Enumerable.Range(1, int.MaxValue).Select(number => $"{path}.old{number}");
             var oldPath = candidates.First(candidate => !File.Exists(candidate));
             File.Move(path, oldPath);
-            print($"SERVER: {path} differs from this server's history, and was renamed to {oldPath}.");
+            print(
+                $"SERVER: Saved the previous {path} as {oldPath}, because it has lines that this server's log lacks. "
+                    + "This is expected after a start with an empty data directory."
+            );
         }
 
         File.Move(newPath, path, overwrite: true);

@@ -11,22 +11,31 @@ internal static class Connections
     /// <param name="server">The address of the server.</param>
     /// <param name="request">The request, in ASCII.</param>
     /// <param name="missing">The error message for a server that cannot be reached.</param>
+    /// <returns>The response, which is empty if the server accepts the connection and then resets it.</returns>
     /// <exception cref="CommandException">The server cannot be reached.</exception>
     public static async Task<string> AskAsync(HostAndPort server, string request, string missing)
     {
+        using var connection = new TcpClient();
         try
         {
-            using var connection = new TcpClient();
             await connection.ConnectAsync(server.Host, server.Port);
+        }
+        catch (SocketException)
+        {
+            throw new CommandException(missing);
+        }
+
+        try
+        {
             await using var stream = connection.GetStream();
             await stream.WriteAsync(Encoding.ASCII.GetBytes(request));
             connection.Client.Shutdown(SocketShutdown.Send); // This marks the end of the request.
-            using var answer = new StreamReader(stream, Encoding.ASCII);
-            return await answer.ReadToEndAsync();
+            using var response = new StreamReader(stream, Encoding.ASCII);
+            return await response.ReadToEndAsync();
         }
-        catch (Exception failure) when (failure is SocketException or IOException)
+        catch (Exception error) when (error is SocketException or IOException)
         {
-            throw new CommandException(missing);
+            return "";
         }
     }
 }

@@ -165,6 +165,27 @@ public sealed class FilesNodeTests
     }
 
     [Fact]
+    public void A_manual_recovery_is_advised_only_when_too_few_servers_can_have_data()
+    {
+        _cluster.Start(0, 1, 2);
+        _cluster.Execute(2, "create a");
+        _cluster.Kill(0, losesDisk: true);
+        _cluster.Kill(1, losesDisk: true);
+
+        // Server 1 is down, so the others cannot know that it has lost its data too.
+        _cluster.Start(0);
+        Assert.True(HasPrinted("Server 0 is new or has lost its data"));
+        Assert.False(HasPrinted("manual recovery"));
+
+        _cluster.Start(1);
+        Assert.True(HasPrinted("manual recovery"));
+        Assert.Contains("NOT IN FILESYSTEM", _cluster.Execute(0, "read a"));
+
+        bool HasPrinted(string text) =>
+            _cluster.Printed.Exists(printed => printed.Line.Contains(text, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void Servers_of_two_clusters_keep_their_files_until_the_operator_chooses()
     {
         _cluster.Start(0, 1, 2);

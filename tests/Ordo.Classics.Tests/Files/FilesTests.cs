@@ -84,6 +84,43 @@ public sealed class FilesTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task The_leader_can_be_killed_wiped_and_restarted_with_the_printed_command()
+    {
+        Directory.CreateDirectory(_folder["ordo-data/files"]);
+        File.Copy(_folder["servers.config"], _folder["ordo-data/files/servers.config"]);
+        await using var servers = RunningProgram.Ordo(_folder.Path, ["classic", "files"]);
+        await servers.LineAsync(line => line.StartsWith($"0 | {LeaderLine}", StringComparison.Ordinal));
+        await CreateAsync(0, "before");
+        await Until.TrueAsync("all servers have written the change", () =>
+            Enumerable
+                .Range(0, 3)
+                .All(server => File.Exists(_folder[$"server_{server}.history"]) && HistoryOf(server) != "")
+        );
+
+        var leader = servers.Output.Last(line => line.Contains(LeaderLine, StringComparison.Ordinal))[^1] - '0';
+        Signals.KillProcess(
+            Signals
+                .DescendantsOf(servers.Id)
+                .Single(child =>
+                    Signals.CommandOf(child).Contains($"classic files {leader} ", StringComparison.Ordinal)
+                )
+        );
+        const string Hint = "this starts it again: ";
+        var message = await servers.ErrorAsync(line => line.Contains(Hint, StringComparison.Ordinal));
+        var command = message.Split(Hint)[1];
+        Assert.EndsWith($"classic files {leader} ordo-data/files/servers.config --data ordo-data/files", command);
+        await CreateAsync((leader + 1) % 3, "after");
+        DeleteDataDirectories(leader);
+
+        await using var restarted = RunningProgram.Shell(_folder.Path, $"exec {command}");
+        await restarted.LineAsync(line => line.StartsWith("SERVER: Saved the previous", StringComparison.Ordinal));
+        await restarted.LineAsync(IsLeaderLine);
+        Assert.Contains("READING", await SendDirectlyAsync(leader, "read before"));
+        Assert.Contains("READING", await SendDirectlyAsync(leader, "read after"));
+        Assert.Equal(0, await servers.StopAsync());
+    }
+
+    [Fact]
     public async Task A_frozen_leader_is_replaced_and_follows_when_it_resumes()
     {
         await StartAsync(0, 1, 2);
@@ -335,7 +372,32 @@ public sealed class FilesTests : IAsyncDisposable
             ],
             client.Succeeded()
         );
+        Assert.Contains("The commands are: create FILE", Assert.Single(client.Errors));
     }
+
+    [Fact]
+    public async Task A_client_on_a_port_for_servers_is_directed_to_the_client_port()
+    {
+        await StartAsync(0);
+        foreach (var port in (int[])[ServerPort(0), LeaderPort(0)])
+        {
+            var client = await RunningProgram.RunAsync(
+                _folder.Path,
+                Repository.Ordo,
+                ["classic", "files", "client", "127.0.0.1", $"{port}"],
+                input: "read a\n"
+            );
+            Assert.Equal(1, client.ExitCode);
+            Assert.Contains("Check that it is a client port", Assert.Single(client.Errors));
+        }
+    }
+
+    [Fact]
+    public async Task The_processes_option_of_the_other_systems_is_explained() =>
+        (await RunningProgram.RunOrdoAsync(_folder.Path, ["classic", "files", "--processes"])).SaysOnly(
+            2,
+            "always runs each server in its own process"
+        );
 
     [Theory]
     [InlineData("has no server '7', only 0, 1, 2", "7", "servers.config")]

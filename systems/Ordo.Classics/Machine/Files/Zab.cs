@@ -229,7 +229,7 @@ internal sealed class ZabLeader
         }
         else if (!CanVote(session))
         {
-            _context.Print($"LEADER: Server {session.Server} is new or has lost its data, so it cannot vote yet");
+            ReportEmptyFollower(session);
         }
         else
         {
@@ -241,6 +241,23 @@ internal sealed class ZabLeader
                         + string.Join(", ", AbsentServers)
                 );
             }
+        }
+    }
+
+    private void ReportEmptyFollower(Session session)
+    {
+        _context.Print(
+            $"LEADER: Server {session.Server} is new or has lost its data, so it cannot vote until a quorum of servers "
+                + "with data has brought it up to date"
+        );
+        var emptyCount = _sessions.Values.Count(other => !CanVote(other));
+        var serverCount = _context.Peers.Count + 1;
+        if (serverCount - emptyCount < _context.Quorum)
+        {
+            _context.Print(
+                "LEADER: ERROR: Too few servers have data to form a quorum, so changes fail until a manual recovery. "
+                    + "Follow 'Lost data directories' in systems/Ordo.Classics/docs/FILES.md."
+            );
         }
     }
 
