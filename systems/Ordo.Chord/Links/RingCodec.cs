@@ -127,7 +127,9 @@ internal static class RingCodec
                 {
                     Predecessor = Maybe(leaving.Predecessor),
                     RangeStart = ToWire(leaving.RangeStart),
+                    ConfirmedStart = ToWire(leaving.ConfirmedStart),
                     Successors = { leaving.Successors.Select(ToWire) },
+                    Contacts = { leaving.Contacts.Select(ToWire) },
                 };
                 break;
             case Hold hold:
@@ -190,6 +192,7 @@ internal static class RingCodec
                 {
                     Predecessor = Maybe(neighbours.Predecessor),
                     RangeStart = ToWire(neighbours.RangeStart),
+                    ConfirmedStart = ToWire(neighbours.ConfirmedStart),
                     Successors = { neighbours.Successors.Select(ToWire) },
                 };
                 break;
@@ -334,6 +337,7 @@ internal static class RingCodec
                     wire.Number,
                     Maybe(wire.Neighbours.Predecessor),
                     Id(wire.Neighbours.RangeStart),
+                    Id(wire.Neighbours.ConfirmedStart),
                     Nodes(wire.Neighbours.Successors)
                 ),
                 Wire.Envelope.MessageOneofCase.Notify => new Notify(
@@ -347,7 +351,9 @@ internal static class RingCodec
                     wire.Number,
                     Maybe(wire.Leaving.Predecessor),
                     Id(wire.Leaving.RangeStart),
-                    Nodes(wire.Leaving.Successors)
+                    Id(wire.Leaving.ConfirmedStart),
+                    Nodes(wire.Leaving.Successors),
+                    Nodes(wire.Leaving.Contacts)
                 ),
                 Wire.Envelope.MessageOneofCase.Farewell => new Farewell(wire.Number),
                 Wire.Envelope.MessageOneofCase.Operation => Operation(wire.Number, wire.Operation),

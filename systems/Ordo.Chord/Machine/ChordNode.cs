@@ -52,7 +52,7 @@ internal sealed class ChordNode
         _replication = new Replication(_node, _questions, _table, _membership, _protocol, _range, _store);
         _owned = new OwnedKeys(_node, _questions, _membership, _replication, _range, _store);
         _desk = new OperationDesk(_node, _table, _membership, _protocol, _range, _owned);
-        _departure = new Departure(_node, _questions, _table, _membership, _range, _store);
+        _departure = new Departure(_node, _questions, _table, _membership, _protocol, _range, _store);
         _owned.OnMoved = _desk.Route;
         _owned.OnOutcome = _desk.Tell;
         _questions.OnSilence = _membership.OnUnresponsive;
@@ -239,8 +239,7 @@ internal sealed class ChordNode
             _membership.CountRound();
             _protocol.CheckPredecessor();
             _protocol.Stabilize();
-            var needsSuccessor = Standing == Standing.Leaving && _table.Successors.Count == 0;
-            if (++_rounds % RoundsPerMerge == 0 || needsSuccessor)
+            if (++_rounds % RoundsPerMerge == 0)
             {
                 _protocol.MergeRings();
             }
@@ -321,7 +320,7 @@ internal sealed class ChordNode
                 _node.Send(from, _protocol.LookupStep(step.Target) with { Number = step.Number });
                 break;
             case AskNeighbours ask:
-                _node.Send(from, new Neighbours(ask.Number, _table.Predecessor, _range.Start, [.. _table.Successors]));
+                _node.Send(from, _membership.Describe(ask.Number));
                 break;
             case Notify notify:
                 _departure.TrackJoin(from, notify.IsJoining);

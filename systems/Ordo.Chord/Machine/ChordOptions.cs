@@ -13,6 +13,9 @@ internal sealed record ChordOptions(RingSpace Space)
     /// <summary>The longest key, in bytes of UTF-8.</summary>
     public const int MaxKeyBytes = 64 * 1024;
 
+    /// <summary>How many concurrent joins a node tracks. A host has at most this many virtual nodes.</summary>
+    public const int MaxJoiners = 256;
+
     /// <summary>Whether a key or a text is longer than any node takes.</summary>
     public static bool IsTooLong(string key, string? text) =>
         Encoding.UTF8.GetByteCount(key) > MaxKeyBytes

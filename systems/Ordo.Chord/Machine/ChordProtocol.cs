@@ -176,10 +176,9 @@ internal sealed class ChordProtocol(
 
     private void EnterRing(NodeRef successor, Neighbours neighbors)
     {
-        var predecessor = neighbors.Predecessor == Self ? null : neighbors.Predecessor;
-        membership.Enter(predecessor, neighbors.RangeStart, successor, neighbors.Successors);
+        membership.Enter(successor, neighbors);
         Notify();
-        if (predecessor is not null && !membership.IsClassic(predecessor))
+        if (table.Predecessor is { } predecessor && !membership.IsClassic(predecessor))
         {
             // The predecessor would otherwise learn about this node only in its next periodic round.
             node.Send(predecessor, new LookBehind());
@@ -380,7 +379,7 @@ internal sealed class ChordProtocol(
         // owners. With a smaller one, some would have none, and their next owner would not know that they are here.
         if (request.IsJoining && range.Owns(candidate.Id) && request.RangeStart != range.Start)
         {
-            node.Send(candidate, new Neighbours(request.Number, table.Predecessor, range.Start, [.. table.Successors]));
+            node.Send(candidate, membership.Describe(request.Number));
             return;
         }
 
@@ -489,8 +488,7 @@ internal sealed class ChordProtocol(
     /// </remarks>
     public void MergeRings()
     {
-        var isLeaving = membership.Standing == Standing.Leaving;
-        if (!membership.IsOnRing || (node.Options.TableIsGiven && !isLeaving))
+        if (!membership.IsOnRing || node.Options.TableIsGiven)
         {
             return;
         }
@@ -532,7 +530,8 @@ internal sealed class ChordProtocol(
         }).StartHere(new Step(0, Owns: false, null, table.Known(), []));
     }
 
-    private void AdoptSuccessorIfCloser(NodeRef? candidate)
+    /// <summary>Makes a node the successor if it is closer than the current one and responds.</summary>
+    public void AdoptSuccessorIfCloser(NodeRef? candidate)
     {
         if (candidate is null || !candidate.Id.IsBetween(Self.Id, table.Successor.Id))
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
+using Ordo.Simulation;
 
 namespace Ordo.Chord.Simulator;
 
@@ -21,6 +22,7 @@ internal static class SimulateCommand
         int? seeds = null;
         ulong? first = null;
         ChurnMode? mode = null;
+        var onlyDepartures = false;
         for (var i = 0; i < args.Length; i++)
         {
             var value = i + 1 < args.Length ? args[i + 1] : "";
@@ -35,9 +37,12 @@ internal static class SimulateCommand
                 case "--mode" when Enum.TryParse<ChurnMode>(value, ignoreCase: true, out var named):
                     (mode, i) = (named, i + 1);
                     break;
+                case "--departures":
+                    onlyDepartures = true;
+                    break;
                 default:
                     Console.Error.WriteLine(
-                        $"simulate: cannot take '{args[i]} {value}'. Expected --seeds N, --seed S, or --mode with one of: {string.Join(", ", Enum.GetNames<ChurnMode>())}."
+                        $"simulate: cannot take '{args[i]} {value}'. Expected --seeds N, --seed S, --departures, or --mode with one of: {string.Join(", ", Enum.GetNames<ChurnMode>())}."
                     );
                     return 2;
             }
@@ -45,15 +50,37 @@ internal static class SimulateCommand
 
         if (seeds is null && first is { } seed)
         {
-            return Replay(seed, mode, output);
+            return onlyDepartures ? RunDepartures(seed, 1, output, trace: output) : Replay(seed, mode, output);
         }
 
-        return RunAll(
-            first ?? (ulong)RandomNumberGenerator.GetInt32(1, int.MaxValue),
-            seeds ?? DefaultSeeds,
-            mode,
-            output
-        );
+        first ??= (ulong)RandomNumberGenerator.GetInt32(1, int.MaxValue);
+        seeds ??= DefaultSeeds;
+        return onlyDepartures
+            ? RunDepartures(first.Value, seeds.Value, output, trace: null)
+            : RunAll(first.Value, seeds.Value, mode, output);
+    }
+
+    private static int RunDepartures(ulong first, int seeds, TextWriter output, TextWriter? trace)
+    {
+        output.WriteLine($"seeds {first} to {first + (ulong)seeds - 1}");
+        var failed = 0;
+        var reported = 0;
+        for (var seed = first; seed < first + (ulong)seeds; seed++)
+        {
+            try
+            {
+                reported += MassDeparture.Run(seed, trace) ? 0 : 1;
+            }
+            catch (Violation violation)
+            {
+                failed++;
+                output.WriteLine($"FAILED seed {seed}: {violation.Message}");
+                output.WriteLine($"  replay: ./test simulate chord --departures --seed {seed}");
+            }
+        }
+
+        output.WriteLine($"{seeds} seeds, {failed} failed. In {reported} seeds, a node reported a failed handover.");
+        return failed > 0 ? 1 : 0;
     }
 
     private static int Replay(ulong seed, ChurnMode? mode, TextWriter output)

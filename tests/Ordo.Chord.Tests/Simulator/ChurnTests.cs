@@ -17,6 +17,7 @@ public sealed class ChurnTests
     [InlineData(659, null)]
     [InlineData(746, null)]
     [InlineData(1053, null)]
+    [InlineData(4140, null)]
     [InlineData(188392638, null)]
     [InlineData(888144965, null)]
     [InlineData(726511465, "Unsteady")]

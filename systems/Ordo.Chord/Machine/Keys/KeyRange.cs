@@ -31,6 +31,9 @@ internal sealed class KeyRange(NodeContext node)
     /// <summary>Grows with every change of the range.</summary>
     public int Changes { get; private set; }
 
+    /// <summary>The part of the range that is known to have no other owner.</summary>
+    public ConfirmedRange Confirmed { get; } = new(node);
+
     public bool IsWholeRing => Start == node.Self.Id;
 
     public bool Owns(RingId place) => place.IsIn(Start, node.Self.Id);
@@ -66,6 +69,7 @@ internal sealed class KeyRange(NodeContext node)
         }
 
         Start = start;
+        Confirmed.OnRangeMoved(start);
         Changes++;
     }
 

@@ -10,7 +10,7 @@ namespace Ordo.Chord.Machine.Maintenance;
 /// <para>
 /// A leaving node finishes its writes, transfers its entries to its successor, and offers the successor its range with
 /// a <see cref="Leaving"/> message. Once the offer is accepted, it informs its predecessor. Any number of nodes may do
-/// this at the same time. Four rules ensure that the keys reach a node that stays:
+/// this at the same time. Five rules ensure that the keys reach a node that stays:
 /// </para>
 /// <list type="number">
 /// <item>
@@ -27,7 +27,14 @@ namespace Ordo.Chord.Machine.Maintenance;
 /// able to fetch the writes that it missed while joining.
 /// </item>
 /// <item>
-/// A node does not conclude from timeouts that it is the last one. If no node takes its keys, the departure fails.
+/// A node is the last one only if its <see cref="ConfirmedRange"/> is the whole ring. Knowing no other node proves
+/// nothing. After a few timeouts, a group of leaving nodes can form a ring of its own while other nodes stay. Handovers
+/// within that group never cover the ranges of the nodes outside it. Any node but the last one must find a node that
+/// takes its keys, or the departure fails.
+/// </item>
+/// <item>
+/// A node passes on the addresses that it knows along with its keys. The node that ends up with the keys of such a
+/// group can therefore reach every host that any node of the group knew.
 /// </item>
 /// </list>
 /// </remarks>
@@ -36,6 +43,7 @@ internal sealed class Departure(
     Questions questions,
     RoutingTable table,
     Membership membership,
+    ChordProtocol protocol,
     KeyRange range,
     KeyStore store
 )
@@ -43,11 +51,13 @@ internal sealed class Departure(
     /// <summary>The slowest expected transfer. A large store extends the timeout accordingly.</summary>
     private const long MinBytesPerSecond = 8 * 1024 * 1024;
 
-    /// <summary>How many concurrent joins are tracked. A host has at most this many virtual nodes.</summary>
-    private const int MaxJoiners = 256;
+    private const int MaxContacts = 64;
 
-    /// <summary>How long a node that has lost all other nodes assumes that they may still be running.</summary>
-    private static readonly TimeSpan IsolationPeriod = TimeSpan.FromMinutes(1);
+    /// <summary>How many contacts a node without a successor tries in each stabilization interval.</summary>
+    private const int ContactsPerSearch = 16;
+
+    /// <summary>The addresses of other hosts that may still be running.</summary>
+    private readonly Remembered _contacts = new(MaxContacts);
 
     /// <summary>The nodes that are joining in this node's range, and when each is assumed to have given up.</summary>
     private readonly Dictionary<NodeRef, Instant> _joiners = [];
@@ -56,6 +66,7 @@ internal sealed class Departure(
     private TimeSpan _timeout;
     private Instant _deadline = Instant.Forever;
     private Instant _retryAt = Instant.Never;
+    private Instant _nextSearch = Instant.Never;
     private string _obstacle = "writes or a join were still in progress";
     private bool _offerMayBeAccepted;
     private int _offersAccepted;
@@ -74,7 +85,7 @@ internal sealed class Departure(
     /// <summary>When <see cref="Continue"/> must be called next.</summary>
     public Instant NextDue => _retryAt > node.Now ? Instant.Min(_retryAt, _deadline) : _deadline;
 
-    private bool IsLastNode => range.IsWholeRing && node.Now > membership.IsolatedAt + IsolationPeriod;
+    private bool IsLastNode => range.Confirmed.StartAfterJoiners() == node.Self.Id;
 
     /// <summary>Starts to leave the ring.</summary>
     public void Leave()
@@ -89,17 +100,48 @@ internal sealed class Departure(
             _phase = Phase.Waiting;
             _timeout = node.Options.LeaveTimeout + TimeSpan.FromSeconds(store.Bytes / MinBytesPerSecond);
             _deadline = node.Now + _timeout;
+            CollectContacts();
+        }
+    }
+
+    /// <summary>Remembers a host that this node can turn to if it loses all its successors while leaving.</summary>
+    private void AddContact(string address)
+    {
+        if (address != node.Self.Address && !membership.Classic.Contains(address))
+        {
+            _contacts.Add(address);
+        }
+    }
+
+    /// <summary>Adds the hosts that this node knows now. The routing table may soon forget them.</summary>
+    private void CollectContacts()
+    {
+        foreach (var address in membership.LostAddresses.All)
+        {
+            AddContact(address);
+        }
+
+        foreach (var known in table.Known())
+        {
+            AddContact(known.Address);
+        }
+
+        if (table.Predecessor is { } predecessor)
+        {
+            AddContact(predecessor.Address);
         }
     }
 
     /// <summary>Records whether a node that sent a request is still joining.</summary>
     public void TrackJoin(NodeRef sender, bool isInProgress)
     {
+        AddContact(sender.Address);
         ForgetAbandonedJoins();
         _joiners.Remove(sender);
-        if (isInProgress && _joiners.Count < MaxJoiners)
+        if (isInProgress && _joiners.Count < ChordOptions.MaxJoiners)
         {
             _joiners.Add(sender, node.Now + node.Options.Lease);
+            range.Confirmed.OnJoining(sender.Id);
         }
     }
 
@@ -115,14 +157,14 @@ internal sealed class Departure(
     }
 
     /// <summary>
-    /// Whether a join into this node's range has yet to finish. A node that has a successor waits for at most half of
-    /// its timeout, so that joins that keep failing cannot prevent the handover.
+    /// Whether a join into this node's range has yet to finish. The node waits for at most half of its timeout, so
+    /// that joins that keep failing cannot prevent the handover.
     /// </summary>
     private bool MustWaitForJoin()
     {
         ForgetAbandonedJoins();
         var hasTime = node.Now + (_timeout / 2) < _deadline;
-        return _joiners.Count > 0 && (hasTime || table.Successors.Count == 0);
+        return _joiners.Count > 0 && hasTime;
     }
 
     /// <summary>Advances the departure. Called after every input.</summary>
@@ -143,6 +185,7 @@ internal sealed class Departure(
 
     private void ChooseSuccessor()
     {
+        CollectContacts();
         membership.FallBackToPredecessor();
         var successor = table.Successor;
         if (membership.IsClassic(successor))
@@ -160,7 +203,27 @@ internal sealed class Departure(
         }
         else
         {
+            SearchForSuccessor();
             RetryLater("no other node was reachable");
+        }
+    }
+
+    /// <summary>Pings the next few contacts. A host responds only if it has a node that is not leaving.</summary>
+    private void SearchForSuccessor()
+    {
+        if (node.Now < _nextSearch)
+        {
+            return;
+        }
+
+        _nextSearch = node.Now + node.Options.StabilizeInterval;
+        foreach (var address in _contacts.Next(ContactsPerSearch))
+        {
+            questions.AskAnyone(
+                address,
+                number => new Ping(number),
+                (responder, reply) => protocol.AdoptSuccessorIfCloser(reply is Pong ? responder : null)
+            );
         }
     }
 
@@ -254,16 +317,37 @@ internal sealed class Departure(
         }
     }
 
-    private void SendLeaving(NodeRef neighbor, Action<Reply?> then) =>
+    private void SendLeaving(NodeRef neighbor, Action<Reply?> then)
+    {
+        CollectContacts();
+        var contacts = new List<NodeRef>();
+        foreach (var address in _contacts.All)
+        {
+            contacts.Add(NodeRef.At(address));
+        }
+
         questions.Ask(
             neighbor,
-            number => new Leaving(number, table.Predecessor, range.Start, [.. table.Successors]),
+            number => new Leaving(
+                number,
+                table.Predecessor,
+                range.Start,
+                range.Confirmed.StartAfterJoiners(),
+                [.. table.Successors],
+                contacts
+            ),
             then
         );
+    }
 
     /// <summary>Handles the departure of a neighbor. The message is an offer if this node is its successor.</summary>
     public void OnLeaving(NodeRef leaver, Leaving leaving)
     {
+        foreach (var contact in leaving.Contacts)
+        {
+            AddContact(contact.Address);
+        }
+
         var isOffer = leaving.Successors.Count > 0 && leaving.Successors[0] == node.Self;
         if (isOffer)
         {

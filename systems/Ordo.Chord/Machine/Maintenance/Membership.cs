@@ -37,6 +37,8 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
     /// </summary>
     private const int MaxRoundsWithoutLease = 4;
 
+    private const int MaxLostAddresses = 16;
+
     /// <summary>The nodes in the registry's latest table.</summary>
     private readonly HashSet<NodeRef> _registered = [];
 
@@ -65,10 +67,7 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
     public HashSet<string> Classic { get; } = [];
 
     /// <summary>Addresses that may lead to parts of the ring that this node has lost contact with.</summary>
-    public Remembered LostAddresses { get; } = new();
-
-    /// <summary>When this node took over the whole ring because all other nodes had become unreachable.</summary>
-    public Instant IsolatedAt { get; private set; } = Instant.Never;
+    public Remembered LostAddresses { get; } = new(MaxLostAddresses);
 
     /// <summary>Whether this node has offered its range to a successor, which may already be serving it.</summary>
     public bool IsHandingOver { get; set; }
@@ -111,17 +110,26 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
     }
 
     /// <summary>Takes the position that a join has found. The successor has yet to accept it.</summary>
-    public void Enter(NodeRef? predecessor, RingId rangeStart, NodeRef successor, IReadOnlyList<NodeRef> following)
+    /// <param name="neighbors">The successor's neighbors and range. This node takes the first part of it.</param>
+    public void Enter(NodeRef successor, Neighbours neighbors)
     {
         Standing = IsOnRing ? Standing : Standing.Member;
         IsAccepted = false;
         IsJoining = true;
-        table.Predecessor = predecessor;
+        table.Predecessor = neighbors.Predecessor == node.Self ? null : neighbors.Predecessor;
         RenewPredecessorLease();
-        SetSuccessors(successor, following);
+        SetSuccessors(successor, neighbors.Successors);
         range.EndOwningEverything();
-        range.MoveStart(rangeStart);
+        range.MoveStart(neighbors.RangeStart);
+
+        // What the successor had not confirmed stays unconfirmed, either here or in the part that the successor keeps.
+        var isInConfirmedPart = node.Self.Id.IsIn(neighbors.ConfirmedStart, successor.Id);
+        range.Confirmed.Reset(isInConfirmedPart ? neighbors.ConfirmedStart : neighbors.RangeStart);
     }
+
+    /// <summary>Describes this node's position to another node.</summary>
+    public Neighbours Describe(ulong requestNumber) =>
+        new(requestNumber, table.Predecessor, range.Start, range.Confirmed.Start, [.. table.Successors]);
 
     /// <summary>Takes the neighbors and fingers from the registry's table.</summary>
     /// <param name="predecessor">The predecessor according to the registry, or null if this node is alone.</param>
@@ -150,7 +158,9 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
 
         if (predecessor is not null && predecessor != node.Self && !_recentlyRemoved.Contains(predecessor))
         {
+            // The registry knows every node, so there is none between the predecessor and this node.
             SetPredecessor(predecessor);
+            range.Confirmed.Reset(predecessor.Id);
             FallBackToPredecessor();
         }
         else if (live.Count > 0)
@@ -170,7 +180,6 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
         if (table.Predecessor != predecessor)
         {
             table.Predecessor = predecessor;
-            IsolatedAt = Instant.Never;
             RenewPredecessorLease();
             range.EndOwningEverything();
             range.MoveStart(predecessor.Id);
@@ -202,7 +211,16 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
     }
 
     /// <summary>Records that a stabilization interval has passed.</summary>
-    public void CountRound() => _roundsWithoutLease = range.HasLease ? 0 : _roundsWithoutLease + 1;
+    public void CountRound()
+    {
+        _roundsWithoutLease = range.HasLease ? 0 : _roundsWithoutLease + 1;
+
+        // A leaving node must not become the last node merely by waiting.
+        if (Standing == Standing.Member)
+        {
+            range.Confirmed.ConfirmIfStable();
+        }
+    }
 
     public void OnMessageReceived() => _lastMessage = node.Now;
 
@@ -284,16 +302,17 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
     public void TakeOverRange(NodeRef leaver, Leaving leaving)
     {
         var isAdjacent = table.Predecessor is { } predecessor ? predecessor == leaver : !range.Owns(leaver.Id);
-        if (!isAdjacent)
+        if (isAdjacent)
         {
-            return;
+            // The leaving node's predecessor may hold a lease from it, which this node must now honor.
+            var isOnlyOtherNode = leaving.Predecessor == node.Self;
+            table.Predecessor = isOnlyOtherNode ? null : leaving.Predecessor;
+            RenewPredecessorLease();
+            range.MoveStart(isOnlyOtherNode ? node.Self.Id : leaving.RangeStart);
         }
 
-        // The leaving node's predecessor may hold a lease from it, which this node must now honor.
-        var isOnlyOtherNode = leaving.Predecessor == node.Self;
-        table.Predecessor = isOnlyOtherNode ? null : leaving.Predecessor;
-        RenewPredecessorLease();
-        range.MoveStart(isOnlyOtherNode ? node.Self.Id : leaving.RangeStart);
+        // This also applies if the range had already grown because the leaving node was presumed dead.
+        range.Confirmed.OnHandedOver(leaver.Id, leaving.ConfirmedStart);
     }
 
     /// <summary>Replaces a node that has left with its successors.</summary>
@@ -324,15 +343,10 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
             return;
         }
 
-        if (!range.IsWholeRing)
+        if (Standing == Standing.Leaving && !range.Confirmed.IsWholeRing)
         {
-            if (Standing == Standing.Leaving)
-            {
-                // A leaving node keeps looking for a node that takes its keys.
-                return;
-            }
-
-            IsolatedAt = node.Now;
+            // A leaving node keeps looking for a node that takes its keys.
+            return;
         }
 
         IsAccepted = true;

@@ -1,20 +1,20 @@
 namespace Ordo.Chord.Machine.Maintenance;
 
-/// <summary>The addresses of nodes that became unreachable. They are tried in turn to merge separate rings.</summary>
-internal sealed class Remembered
+/// <summary>The most recently added addresses, which are tried in turn to find other nodes.</summary>
+internal sealed class Remembered(int maxAddresses)
 {
-    private const int MaxAddresses = 16;
-
     /// <summary>The addresses, from the oldest to the newest.</summary>
     private readonly List<string> _addresses = [];
     private int _next;
+
+    public IReadOnlyList<string> All => _addresses;
 
     /// <summary>Adds an address, and discards the oldest one if there are too many.</summary>
     public void Add(string address)
     {
         _addresses.Remove(address);
         _addresses.Add(address);
-        if (_addresses.Count > MaxAddresses)
+        if (_addresses.Count > maxAddresses)
         {
             _addresses.RemoveAt(0);
         }

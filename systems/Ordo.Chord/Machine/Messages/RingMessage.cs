@@ -42,10 +42,12 @@ internal sealed record AskNeighbours(ulong Number) : Question(Number);
 /// <summary>The response to <see cref="AskNeighbours"/>.</summary>
 /// <param name="Predecessor">The predecessor, or null if it is unknown.</param>
 /// <param name="RangeStart">The exclusive start of the node's range.</param>
+/// <param name="ConfirmedStart">The exclusive start of its <see cref="ConfirmedRange"/>.</param>
 internal sealed record Neighbours(
     ulong Number,
     NodeRef? Predecessor,
     RingId RangeStart,
+    RingId ConfirmedStart,
     IReadOnlyList<NodeRef> Successors
 ) : Reply(Number);
 
@@ -72,8 +74,16 @@ internal sealed record LookBehind : RingMessage;
 /// <see cref="Farewell"/> accepts. <see cref="Notified"/> rejects an offer: it names a closer successor, or no node if
 /// the sender should try again later.
 /// </remarks>
-internal sealed record Leaving(ulong Number, NodeRef? Predecessor, RingId RangeStart, IReadOnlyList<NodeRef> Successors)
-    : Question(Number);
+/// <param name="ConfirmedStart">The exclusive start of the sender's <see cref="ConfirmedRange"/>.</param>
+/// <param name="Contacts">Hosts that may still be running. Only their addresses are set.</param>
+internal sealed record Leaving(
+    ulong Number,
+    NodeRef? Predecessor,
+    RingId RangeStart,
+    RingId ConfirmedStart,
+    IReadOnlyList<NodeRef> Successors,
+    IReadOnlyList<NodeRef> Contacts
+) : Question(Number);
 
 /// <summary>Accepts a <see cref="Leaving"/> message.</summary>
 internal sealed record Farewell(ulong Number) : Reply(Number);
