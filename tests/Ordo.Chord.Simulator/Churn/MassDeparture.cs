@@ -1,7 +1,6 @@
 using Ordo.Chord.Machine;
 using Ordo.Chord.Machine.Keys;
 using Ordo.Chord.Machine.Maintenance;
-using Ordo.Machine;
 using Ordo.Simulation;
 
 namespace Ordo.Chord.Simulator;

@@ -80,7 +80,12 @@ public sealed class RingCodecTests(ITestOutputHelper output)
             },
             new()
             {
-                Neighbours = new Wire.Neighbours { RangeStart = id, ConfirmedStart = id, Successors = { node, new Wire.NodeRef() } },
+                Neighbours = new Wire.Neighbours
+                {
+                    RangeStart = id,
+                    ConfirmedStart = id,
+                    Successors = { node, new Wire.NodeRef() },
+                },
             },
             new() { Fetch = new Wire.Fetch { Names = { new Wire.EntryName() } } },
             new()

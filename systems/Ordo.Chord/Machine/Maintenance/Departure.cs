@@ -33,8 +33,8 @@ namespace Ordo.Chord.Machine.Maintenance;
 /// takes its keys, or the departure fails.
 /// </item>
 /// <item>
-/// A node passes on the addresses that it knows along with its keys. The node that ends up with the keys of such a
-/// group can therefore reach every host that any node of the group knew.
+/// A node passes on its contacts, the addresses that it has recently known, along with its keys. The node that ends up
+/// with the keys of such a group can therefore find a host that only another node of the group knew.
 /// </item>
 /// </list>
 /// </remarks>
@@ -51,6 +51,7 @@ internal sealed class Departure(
     /// <summary>The slowest expected transfer. A large store extends the timeout accordingly.</summary>
     private const long MinBytesPerSecond = 8 * 1024 * 1024;
 
+    /// <summary>How many addresses are remembered and passed on. The most recently seen ones are kept.</summary>
     private const int MaxContacts = 64;
 
     /// <summary>How many contacts a node without a successor tries in each stabilization interval.</summary>
@@ -67,15 +68,28 @@ internal sealed class Departure(
     private Instant _deadline = Instant.Forever;
     private Instant _retryAt = Instant.Never;
     private Instant _nextSearch = Instant.Never;
+
+    /// <summary>What currently prevents the handover. It is reported if the deadline passes.</summary>
     private string _obstacle = "writes or a join were still in progress";
+
+    /// <summary>Whether this node has sent an offer, and its latest offer has not been explicitly rejected.</summary>
     private bool _offerMayBeAccepted;
+
+    /// <summary>How many offers this node has accepted. A change during a transfer means that it missed keys.</summary>
     private int _offersAccepted;
 
     private enum Phase
     {
+        /// <summary>The node is not leaving.</summary>
         NotStarted,
+
+        /// <summary>The node waits for writes, for a join, or for the time of its next attempt.</summary>
         Waiting,
+
+        /// <summary>An attempt is in progress: first the transfer of the entries, then the offer.</summary>
         HandingOver,
+
+        /// <summary>The offer was accepted, no handover was needed, or the deadline has passed.</summary>
         Finished,
     }
 
@@ -132,7 +146,7 @@ internal sealed class Departure(
         }
     }
 
-    /// <summary>Records whether a node that sent a request is still joining.</summary>
+    /// <summary>Records whether the sender of a request is still joining, and adds it to the contacts.</summary>
     public void TrackJoin(NodeRef sender, bool isInProgress)
     {
         AddContact(sender.Address);
@@ -183,6 +197,7 @@ internal sealed class Departure(
         }
     }
 
+    /// <summary>Starts one attempt to hand over. Every attempt ends in Finish or in RetryLater.</summary>
     private void ChooseSuccessor()
     {
         CollectContacts();
@@ -227,6 +242,7 @@ internal sealed class Departure(
         }
     }
 
+    /// <summary>Copies every entry that the successor lacks, and offers the range if nothing changed since.</summary>
     private void TransferEntries(NodeRef successor)
     {
         var before = (range.Changes, _offersAccepted);
@@ -254,6 +270,7 @@ internal sealed class Departure(
         }).Start(node.Self.Id, node.Self.Id);
     }
 
+    /// <summary>Asks the successor to take over. This node never serves its range again, even if rejected.</summary>
     private void OfferRange(NodeRef successor)
     {
         membership.IsHandingOver = true;
@@ -296,6 +313,7 @@ internal sealed class Departure(
     }
 
     /// <summary>Ends the departure. If a node has taken over, the predecessor is pointed to it first.</summary>
+    /// <param name="heir">The node that has taken over this node's range, or null if there is none.</param>
     private void Finish(NodeRef? heir)
     {
         _phase = Phase.Finished;
@@ -369,16 +387,19 @@ internal sealed class Departure(
     /// <summary>Returns the response that rejects an offer, or null if the offer can be accepted.</summary>
     private Reply? RejectOffer(NodeRef leaver, ulong number)
     {
+        // This node has already passed on its own keys, so further keys would be lost with it.
         if (_phase == Phase.Finished)
         {
             return new NotOnRing(number);
         }
 
+        // The leaving node has skipped its real successor.
         if (table.Predecessor is { } between && between.Id.IsBetween(leaver.Id, node.Self.Id))
         {
             return new Notified(number, between);
         }
 
+        // If this node's own offer has been accepted, it is too late to pass on more keys. The other node retries.
         return _offerMayBeAccepted ? new Notified(number, null) : null;
     }
 }

@@ -210,7 +210,7 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
         return true;
     }
 
-    /// <summary>Records that a stabilization interval has passed.</summary>
+    /// <summary>Records that a stabilization interval has passed, and confirms a range that is stable.</summary>
     public void CountRound()
     {
         _roundsWithoutLease = range.HasLease ? 0 : _roundsWithoutLease + 1;

@@ -74,7 +74,7 @@ internal sealed record LookBehind : RingMessage;
 /// <see cref="Farewell"/> accepts. <see cref="Notified"/> rejects an offer: it names a closer successor, or no node if
 /// the sender should try again later.
 /// </remarks>
-/// <param name="ConfirmedStart">The exclusive start of the sender's <see cref="ConfirmedRange"/>.</param>
+/// <param name="ConfirmedStart">The exclusive start of the part of the range that contains no other node.</param>
 /// <param name="Contacts">Hosts that may still be running. Only their addresses are set.</param>
 internal sealed record Leaving(
     ulong Number,
