@@ -313,7 +313,7 @@ internal sealed class Departure(
     }
 
     /// <summary>Ends the departure. If a node has taken over, the predecessor is pointed to it first.</summary>
-    /// <param name="heir">The node that has taken over this node's range, or null if there is none.</param>
+    /// <param name="heir">The node that has taken over this node's range, or null if no node has.</param>
     private void Finish(NodeRef? heir)
     {
         _phase = Phase.Finished;

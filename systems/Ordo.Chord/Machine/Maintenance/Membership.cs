@@ -158,7 +158,7 @@ internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange 
 
         if (predecessor is not null && predecessor != node.Self && !_recentlyRemoved.Contains(predecessor))
         {
-            // The registry knows every node, so there is none between the predecessor and this node.
+            // The registry knows every node, so no node lies between the predecessor and this one.
             SetPredecessor(predecessor);
             range.Confirmed.Reset(predecessor.Id);
             FallBackToPredecessor();
