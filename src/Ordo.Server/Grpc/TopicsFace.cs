@@ -62,20 +62,13 @@ internal sealed class TopicsFace(SequencesFace sequences, MemberRequests request
         {
             WaitsForTopic = request.WaitForTopic,
         };
-        while (true)
+        try
         {
-            var page = await NextAsync(reader, end.Token);
-            await MemberRequests.PermitAsync(Right.Read, request.Topic, context); // It may have been taken since.
-            var frame = new MessageFrame { TopicId = page.Topic };
-            foreach (var message in page.Messages)
-            {
-                frame.Messages.Add(Shown(message));
-            }
-
-            using (await RequestMemory.ReserveAsync(context.GetHttpContext(), frame.CalculateSize(), end.Token))
-            {
-                await responseStream.WriteAsync(frame, end.Token);
-            }
+            await SendPagesAsync(reader, responseStream, context, end.Token);
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            throw CallProblem.Stopping.AsException();
         }
     }
 
@@ -230,20 +223,37 @@ internal sealed class TopicsFace(SequencesFace sequences, MemberRequests request
             Readers = { topic.Readers.ToDictionary() },
         };
 
-    private async Task<TopicPage> NextAsync(TopicReader reader, CancellationToken end)
+    private static async Task SendPagesAsync(
+        TopicReader reader,
+        IServerStreamWriter<MessageFrame> responseStream,
+        ServerCallContext context,
+        CancellationToken end
+    )
     {
-        try
+        while (true)
         {
-            var outcome = await reader.NextAsync(end);
-            MemberRequests.ThrowIf(outcome.Failure);
-            return outcome.Value!.Kind == TopicPageKind.Messages
-                ? outcome.Value
-                : throw CallProblem.Of(outcome.Value, reader.Topic).AsException();
+            var page = await NextAsync(reader, end);
+            await MemberRequests.PermitAsync(Right.Read, reader.Topic, context); // It may have been taken since.
+            var frame = new MessageFrame { TopicId = page.Topic };
+            foreach (var message in page.Messages)
+            {
+                frame.Messages.Add(Shown(message));
+            }
+
+            using (await RequestMemory.ReserveAsync(context.GetHttpContext(), frame.CalculateSize(), end))
+            {
+                await responseStream.WriteAsync(frame, end);
+            }
         }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            throw CallProblem.Stopping.AsException();
-        }
+    }
+
+    private static async Task<TopicPage> NextAsync(TopicReader reader, CancellationToken end)
+    {
+        var outcome = await reader.NextAsync(end);
+        MemberRequests.ThrowIf(outcome.Failure);
+        return outcome.Value!.Kind == TopicPageKind.Messages
+            ? outcome.Value
+            : throw CallProblem.Of(outcome.Value, reader.Topic).AsException();
     }
 
     private async Task<Topic> FindAsync(string name, ReadLevel level, ServerCallContext context) =>

@@ -1,8 +1,11 @@
+using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Ordo.Node.Hosting.Tests;
 using Ordo.Protocol.V1;
 using Ordo.Server.Tests.Hosting;
 
@@ -48,6 +51,39 @@ public sealed class StopTests
         var ends = Task.WhenAll(EndOfAsync(used), EndOfAsync(idle));
         await member.Server.StopAsync();
         Assert.All(await ends, end => Assert.Equal((StatusCode.Unavailable, "not-done"), end));
+    }
+
+    [Fact]
+    public async Task A_subscriber_that_does_not_read_ends_as_unavailable_when_the_member_stops()
+    {
+        using var log = new LoggedLines();
+        await using var member = new OneMember { Loggers = log };
+        await member.InitializeAsync();
+        var server = (TestServer)member.Services.GetRequiredService<IServer>();
+        using var channel = GrpcChannel.ForAddress(
+            server.BaseAddress,
+            new GrpcChannelOptions { HttpHandler = server.CreateHandler() }
+        );
+        var topics = new Protocol.V1.Topics.TopicsClient(channel);
+        var message = new NewMessage { Data = ByteString.CopyFrom(new byte[200_000]) };
+        var request = new PublishRequest
+        {
+            Topic = "a",
+            Publication = new Publication { Messages = { message } },
+        };
+        await topics.PublishAsync(request, cancellationToken: Token);
+
+        // The first write sends the headers. It cannot complete, because the message exceeds the response buffer.
+        using var call = topics.Subscribe(new SubscribeRequest { Topic = "a", Next = 1 }, cancellationToken: Token);
+        await call.ResponseHeadersAsync;
+        await log.WaitForAsync(LogLevel.Trace, "Serialized 'Ordo.Protocol.V1.MessageFrame'");
+        await member.Server.StopAsync();
+
+        await log.WaitForAsync(LogLevel.Information, "Executed endpoint 'gRPC - /ordo.v1.Topics/Subscribe'");
+        Assert.Empty(log.From(LogLevel.Error));
+        Assert.Contains(log.From(LogLevel.Information), line =>
+            line.Contains("'Unavailable'", StringComparison.Ordinal)
+        );
     }
 
     private static async Task<NextItemReply> FirstAsync(

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Ordo.Server.Options;
 
@@ -24,6 +25,8 @@ public sealed class OneMember : IAsyncLifetime
     private readonly TemporaryFolder _directory = new();
     private OrdoServer? _server;
 
+    internal ILoggerFactory Loggers { get; init; } = NullLoggerFactory.Instance;
+
     internal Api Api { get; private set; } = null!;
 
     internal IServiceProvider Services => _server!.Services;
@@ -44,7 +47,7 @@ public sealed class OneMember : IAsyncLifetime
                 ElectionTimeoutMax = ElectionTimeoutMax,
                 Heartbeat = TimeSpan.FromMilliseconds(10),
             },
-            NullLoggerFactory.Instance,
+            Loggers,
             web => web.UseTestServer()
         );
         await _server.StartAsync();
