@@ -12,7 +12,7 @@ namespace Ordo.Olympics.Tests;
 /// <summary>Three servers elect a leader and synchronize their clocks over HTTP, in one process.</summary>
 public sealed class RingMemberTests : IAsyncLifetime
 {
-    private static readonly RingSettings Settings = new() { Rho = 100 };
+    private static readonly RingSettings Settings = new() { Rho = 100, ElectionPeriod = TimeSpan.FromMilliseconds(50) };
 
     private readonly Peers _peers = new(seconds: Until.Limit.TotalSeconds);
     private readonly CancellationTokenSource _stop = new();
@@ -23,6 +23,12 @@ public sealed class RingMemberTests : IAsyncLifetime
 
     /// <summary>The server with the lowest load.</summary>
     private Server Leader => _servers[1];
+
+    private string RequestLine => $"Election requested at {_servers[0].Address}";
+
+    private string VictoryLine => $"I am the leader {Leader.Address}";
+
+    private string ResultLine => $"Election started by {_servers[0].Address} chose {Leader.Address} with load 1";
 
     public async ValueTask InitializeAsync()
     {
@@ -60,7 +66,7 @@ public sealed class RingMemberTests : IAsyncLifetime
         Assert.All(_servers, server =>
             Assert.Contains($"{server.Address}/coordinatorMessage/{Leader.Address}", _requests)
         );
-        Assert.Equal([$"I am the leader {Leader.Address}"], _lines);
+        Assert.Equal([RequestLine, VictoryLine, ResultLine], _lines);
     }
 
     [Fact]
@@ -70,7 +76,18 @@ public sealed class RingMemberTests : IAsyncLifetime
         await ElectAsync();
 
         Assert.Equal(2, Leader.Registry.Read(all => all.Elections));
-        Assert.Single(_lines);
+        Assert.Equal([RequestLine, VictoryLine, ResultLine, RequestLine, ResultLine], _lines);
+    }
+
+    [Fact]
+    public async Task Periodic_elections_of_the_same_leader_print_nothing()
+    {
+        await ElectAsync();
+
+        _ = _servers[0].Ring.StartElectionsAsync(_stop.Token);
+        await Until.TrueAsync("a periodic election has ended", () => Leader.Registry.Read(all => all.Elections) > 2);
+
+        Assert.Equal([RequestLine, VictoryLine, ResultLine], _lines);
     }
 
     [Fact]

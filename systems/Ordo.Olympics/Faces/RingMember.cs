@@ -30,6 +30,9 @@ internal sealed class RingMember(
     /// <summary>The leader that the last coordinator message to this process named.</summary>
     private string? _coordinator;
 
+    /// <summary>Whether a caller of <c>newElection</c> awaits a result. Periodic elections print none.</summary>
+    private bool _isResultRequested;
+
     /// <summary>The registry has the last word, because a coordinator message can be lost.</summary>
     private bool IsLeader =>
         Volatile.Read(ref _coordinator) == registry.Self
@@ -43,6 +46,8 @@ internal sealed class RingMember(
         {
             // If the lock is taken, the caller may be its holder: the source's servers take it before they call this.
             await registry.SubmitAsync(new ServerChange.Lock());
+            print($"Election requested at {registry.Self}");
+            Volatile.Write(ref _isResultRequested, true);
             _elections.Writer.TryWrite([]);
             return [];
         };
@@ -95,6 +100,11 @@ internal sealed class RingMember(
             await Task.WhenAll(
                 registry.Ring.Select(server => peers.AskAsync(server.Address, $"coordinatorMessage/{leader.Id}", stop))
             );
+            if (message[0].Id == registry.Self && Interlocked.Exchange(ref _isResultRequested, false))
+            {
+                print($"Election started by {registry.Self} chose {leader.Id} with load {leader.Load}");
+            }
+
             await registry.SubmitAsync(new ServerChange.Unlock(election));
         }
     }
