@@ -36,6 +36,31 @@ public sealed class FileStoreProcessTests(FileStoreProcessTests.WithFiles games)
         await Until.TrueAsync("the page shows the score", async () => await PageShowsAsync("\"Gaul\":4711"));
     }
 
+    [Fact]
+    public async Task The_store_changes_only_with_the_same_files_and_after_all_servers_have_stopped()
+    {
+        await using var system = new Switchable();
+        await system.InitializeAsync();
+        var update = await system.AskAsync(system.FrontEnds[0], $"incrementMedalTally/Gaul/Gold/{RunningGames.Secret}");
+        Assert.True(Peers.IsSuccess(update), $"{update}");
+        await system.KillAsync("database");
+
+        AssertRejected(await system.RunToExitAsync("database"), "add --files");
+        AssertRejected(await system.RunToExitAsync("database", "--files", "scores"), "is still running");
+
+        system.Store = "replicated";
+        await system.RestartAllAsync();
+        var tally = await system.AskAsync(system.Database, "query_medal_tally_by_team/Gaul");
+        Assert.Equal(1, (int?)tally?["medals"]?["Gold"]);
+    }
+
+    private static void AssertRejected(Finished server, string advice)
+    {
+        Assert.Equal(1, server.ExitCode);
+        Assert.Empty(server.Output);
+        Assert.Matches($"This system uses --store files, .*{advice}", string.Join('\n', server.Errors));
+    }
+
     private async Task<bool> PageShowsAsync(string text) =>
         await games.AskAsync(games.FrontEnds[1], "watch/x") is { } page
         && page.ToJsonString().Contains(text, StringComparison.Ordinal);
@@ -43,5 +68,12 @@ public sealed class FileStoreProcessTests(FileStoreProcessTests.WithFiles games)
     public sealed class WithFiles : RunningGames
     {
         protected override IReadOnlyList<string> Options => ["--store", "files"];
+    }
+
+    private sealed class Switchable : RunningGames
+    {
+        public string Store { get; set; } = "files";
+
+        protected override IReadOnlyList<string> Options => ["--store", Store, "--files", "scores"];
     }
 }

@@ -113,6 +113,20 @@ public class RunningGames : IAsyncLifetime
         await ThereAsync(_servers[name]);
     }
 
+    /// <summary>Runs a server with other options than the rest, and waits until it exits.</summary>
+    public async Task<Finished> RunToExitAsync(string name, params IReadOnlyList<string> options)
+    {
+        await using var server = Run(name, options);
+        return await server.FinishedAsync();
+    }
+
+    /// <summary>Kills all servers and starts them again with the current options.</summary>
+    public async Task RestartAllAsync()
+    {
+        await Task.WhenAll(_servers.Values.Select(server => server.DisposeAsync().AsTask()));
+        await InitializeAsync();
+    }
+
     public Task<JsonObject?> AskAsync(string server, string request) =>
         _peers.AskAsync(server, request, TestContext.Current.CancellationToken);
 
@@ -148,8 +162,10 @@ public class RunningGames : IAsyncLifetime
     private static Task ThereAsync(RunningProgram server) =>
         server.LineAsync(line => line.StartsWith("Starting", StringComparison.Ordinal));
 
-    private void Start(string name) =>
-        _servers[name] = RunningProgram.Ordo(
+    private void Start(string name) => _servers[name] = Run(name, Options);
+
+    private RunningProgram Run(string name, IReadOnlyList<string> options) =>
+        RunningProgram.Ordo(
             _folder.Path,
             [
                 "olympics",
@@ -162,7 +178,7 @@ public class RunningGames : IAsyncLifetime
                 $"{_first + 2}",
                 "--n_servers",
                 $"{Count}",
-                .. Options,
+                .. options,
             ]
         );
 }

@@ -155,6 +155,13 @@ internal sealed class GamesOptions
     public string ScoreDirectory(ParseResult parsed) =>
         parsed.GetValue(Files) ?? Path.Combine(parsed.GetRequiredValue(Cluster.Data), "scores");
 
+    public StoreGuard CreateStoreGuard(ParseResult parsed, Registry registry)
+    {
+        var directory = StoresFiles(parsed) ? ScoreDirectory(parsed) : parsed.GetValue(Files);
+        var fullPath = directory is null ? null : Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
+        return new StoreGuard(registry, parsed.GetRequiredValue(_store), fullPath);
+    }
+
     public RingSettings Ring(ParseResult parsed)
     {
         var defaults = new RingSettings();
@@ -177,6 +184,11 @@ internal sealed class GamesOptions
                     + $"delta / (2 * rho) is between {MinPeriodSeconds} and {MaxPeriodSeconds}.",
                 CommandException.Usage
             );
+        }
+
+        if (parsed.GetValue(Files) is "")
+        {
+            throw new CommandException("--files is empty. Name a directory.", CommandException.Usage);
         }
 
         if (StoresFiles(parsed) && parsed.GetValue(PullEvery) is not null)

@@ -83,7 +83,16 @@ internal sealed class GamesServer : IAsyncDisposable
                     await server.JoinAsync<SharedServers>("olympics-servers", end),
                     new ServerEntry($"{address}", tier, Random.Shared.NextInt64(), server.Clock.Offset, number)
                 );
-                await server.ServeAsync(address, greeting, await create(server, end), end);
+                List<Func<CancellationToken, Task>> loops = [];
+                if (tier != Tier.Dispatcher) // The dispatcher never reads or writes scores.
+                {
+                    var guard = options.CreateStoreGuard(parsed, server.Registry);
+                    await guard.JoinAsync(tier, end);
+                    loops.Add(guard.WatchAsync);
+                }
+
+                var work = await create(server, end);
+                await server.ServeAsync(address, greeting, work with { Loops = [.. work.Loops, .. loops] }, end);
             },
             stop
         );

@@ -32,6 +32,8 @@ internal sealed record ServerEntry(string Address, Tier Tier, long Run, double O
 [JsonDerivedType(typeof(Unlock), "unlock")]
 [JsonDerivedType(typeof(Elect), "elect")]
 [JsonDerivedType(typeof(Listen), "listen")]
+[JsonDerivedType(typeof(SetStore), "set-store")]
+[JsonDerivedType(typeof(SetScoreDirectory), "set-score-directory")]
 internal abstract record ServerChange
 {
     /// <summary>A server is there, as it says every second.</summary>
@@ -59,6 +61,12 @@ internal abstract record ServerChange
     /// <summary>A client wants to hear of an event from a front-end, or nothing more where that is null.</summary>
     /// <param name="Client">Where it listens.</param>
     public sealed record Listen(string Client, string Event, Listener? By) : ServerChange;
+
+    /// <summary>Sets the store if it is still the expected one. The result is the store in use afterward.</summary>
+    public sealed record SetStore(string Store, string? Expected) : ServerChange;
+
+    /// <summary>The database starts with score files in this directory, or with none.</summary>
+    public sealed record SetScoreDirectory(string? Path) : ServerChange;
 }
 
 /// <summary>From where a client hears of an event.</summary>
@@ -81,6 +89,12 @@ internal class Servers
     public long Elections { get; set; }
 
     public bool IsElecting { get; set; }
+
+    /// <summary>The <c>--store</c> of the front ends and the database, or null until the first one starts.</summary>
+    public string? Store { get; set; }
+
+    /// <summary>The directory of the score files at the database's last start, or null if it had none.</summary>
+    public string? ScoreDirectory { get; set; }
 
     /// <summary>For each event, who wants to hear of it, and from which front-end.</summary>
     public Dictionary<string, Dictionary<string, Listener>> Listeners { get; init; } = [];
@@ -137,6 +151,12 @@ internal class Servers
                 return Leader = leader;
             case ServerChange.Listen(var client, var game, var by):
                 return Listen(client, game, by);
+            case ServerChange.SetStore(var store, var expected):
+                Store = Store == expected ? store : Store;
+                return Store;
+            case ServerChange.SetScoreDirectory(var path):
+                ScoreDirectory = path;
+                return null;
             default:
                 return null;
         }

@@ -1,0 +1,73 @@
+using Ordo.Client;
+using Ordo.CommandLine;
+using Ordo.Olympics.Commands;
+using Ordo.Olympics.Faces;
+using Ordo.Olympics.Machine;
+using Ordo.Testing;
+
+namespace Ordo.Olympics.Tests;
+
+/// <summary>Tests which store a server may use after the servers of an earlier run have stopped.</summary>
+public sealed class StoreGuardTests : IAsyncLifetime
+{
+    private OrdoTestMember _member = null!;
+    private IReplica<SharedServers> _servers = null!;
+    private Registry _registry = null!;
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    public async ValueTask InitializeAsync()
+    {
+        _member = await OrdoTestMember.StartAsync();
+        _servers = await _member.Client.Topic("olympics-servers").JoinAsync<SharedServers>();
+        var stopped = new ServerEntry($"127.0.0.1:{FreePorts.Tcp()}", Tier.Database, Run: 1, Offset: 0);
+        await _servers.SubmitAsync(new ServerChange.Beat(stopped));
+        _registry = new Registry(_servers, stopped);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _servers.DisposeAsync();
+        await _member.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData("files", "/a", "replicated", null, "add --files /a")]
+    [InlineData("files", "/a", "replicated", "/b", "add --files /a")]
+    [InlineData("replicated", null, "files", "/a", "run it once with --store replicated --files DIR")]
+    public async Task A_switch_that_would_leave_the_scores_behind_is_rejected(
+        string oldStore,
+        string? oldDirectory,
+        string newStore,
+        string? newDirectory,
+        string advice
+    )
+    {
+        await JoinAsync(oldStore, oldDirectory);
+
+        var error = await Assert.ThrowsAsync<CommandException>(() => JoinAsync(newStore, newDirectory));
+
+        Assert.Contains(advice, error.Message, StringComparison.Ordinal);
+        Assert.Equal((oldStore, oldDirectory), _registry.Read(all => (all.Store, all.ScoreDirectory)));
+    }
+
+    [Fact]
+    public async Task A_switch_with_the_same_directory_succeeds_and_stops_a_server_that_missed_it()
+    {
+        var old = await JoinAsync("replicated", "/a");
+        var watching = old.WatchAsync(Cancellation);
+        Assert.False(watching.IsCompleted);
+
+        await JoinAsync("files", "/a");
+
+        var error = await Assert.ThrowsAsync<CommandException>(() => watching.WaitAsync(Until.Limit, Cancellation));
+        Assert.Contains("switched to --store files", error.Message, StringComparison.Ordinal);
+    }
+
+    private async Task<StoreGuard> JoinAsync(string store, string? directory)
+    {
+        var guard = new StoreGuard(_registry, store, directory);
+        await guard.JoinAsync(Tier.Database, Cancellation);
+        return guard;
+    }
+}
