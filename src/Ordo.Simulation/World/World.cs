@@ -151,8 +151,11 @@ internal sealed partial class World
         Faults.EndAll();
         Checks.Age.CalmFrom(Events.Now + TimeSpan.FromSeconds(2));
         RunUntil(HangsFrom);
-        WaitForMembers();
-        HangOneDisk();
+        if (WaitForMembers())
+        {
+            HangOneDisk();
+        }
+
         ReachLeastOperations();
         ClosingAt = Events.Now;
         ComeToRest();
@@ -234,25 +237,31 @@ internal sealed partial class World
         while (Events.RunNext(instant)) { }
     }
 
-    /// <summary>
-    /// Members whose disks were lost are brought back, which takes no longer than the operator's steps and a catch-up.
-    /// </summary>
-    private void WaitForMembers()
+    /// <summary>Waits until every replaced member has caught up and votes, while the clients continue.</summary>
+    /// <remarks>
+    /// One profile cannot guarantee this. If each message carries one entry and the network reorders messages, a
+    /// follower rejects almost the whole pipeline, and may gain entries more slowly than the clients add them. That
+    /// member must still catch up after the clients have stopped, which <see cref="ComeToRest"/> checks.
+    /// </remarks>
+    /// <returns>Whether all members vote.</returns>
+    private bool WaitForMembers()
     {
-        for (
-            var limit = Events.Now + RestLimit;
-            MemberFaults.UnderWay > 0;
-            RunUntil(Events.Now + TimeSpan.FromMilliseconds(100))
-        )
+        var limit = Events.Now + RestLimit;
+        while (MemberFaults.UnderWay > 0 && Events.Now < limit)
         {
-            if (Events.Now >= limit)
-            {
-                throw new Violation(
-                    nameof(Liveness),
-                    "long after the last fault a member that was replaced does not vote yet"
-                );
-            }
+            RunUntil(Events.Now + TimeSpan.FromMilliseconds(100));
         }
+
+        var mayBeSlowerThanClients = Profile is { MaxAppendBytes: 1, Network.KeepsOrder: false };
+        if (MemberFaults.UnderWay > 0 && !mayBeSlowerThanClients)
+        {
+            throw new Violation(
+                nameof(Liveness),
+                "long after the last fault a member that was replaced does not vote yet"
+            );
+        }
+
+        return MemberFaults.UnderWay == 0;
     }
 
     /// <summary>

@@ -15,6 +15,11 @@ public sealed class SeedsTests
     [Tier(TestTier.All)]
     public void Fresh_seeds_violate_no_invariant() => Run((ulong)TestSeed.Get(), count: FreshSeedCount);
 
+    [Fact]
+    [Tier(TestTier.All)]
+    public void A_replaced_member_that_is_slower_than_the_clients_catches_up_when_they_stop() =>
+        Run(first: 731821459, count: 1);
+
     private static void Run(ulong first, int count)
     {
         using var output = new StringWriter();
