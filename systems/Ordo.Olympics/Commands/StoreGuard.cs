@@ -60,7 +60,7 @@ internal sealed class StoreGuard(Registry registry, string store, string? direct
             throw new CommandException($"{mismatch} Use --store {current}. To switch and keep the scores, {steps}.");
         }
 
-        // A server that responds may have just made the same switch. The cluster's response tells the two cases apart.
+        // A server that responds may have just made the same switch. The cluster's response shows whether it has.
         var running = await FindRunningServerAsync(stop);
         var change = new ServerChange.SetStore(store, Expected: running is null ? current : null);
         if (await SubmitAsync(change, stop) != store)
@@ -71,7 +71,7 @@ internal sealed class StoreGuard(Registry registry, string store, string? direct
         }
     }
 
-    /// <summary>The registry cannot tell, because it still lists servers that were stopped together.</summary>
+    /// <summary>Pings the servers, because the registry still lists those that were stopped together.</summary>
     private async Task<string?> FindRunningServerAsync(CancellationToken stop)
     {
         using var peers = new Peers(ProbeTimeoutSeconds);

@@ -6,7 +6,7 @@ namespace Ordo.Olympics.Scores;
 /// <summary>Keeps a copy of the replicated scores in the source's JSON files, and imports changed files.</summary>
 /// <remarks>
 /// A file can differ from the cluster for two reasons. The cluster moves on while the database is down, and the file
-/// changes when someone edits it or runs <c>--store files</c>. Timestamps cannot tell which side is newer, because the
+/// changes when someone edits it or runs <c>--store files</c>. Timestamps do not show which side is newer, because the
 /// clocks start at random offsets. Each file therefore has an <see cref="ExportRecord"/>, which is the common ancestor
 /// of a three-way comparison. The side that has changed since then wins. If both have, neither is overwritten.
 /// </remarks>
