@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using Ordo.Node.Hosting;
-using Ordo.State;
+using Ordo.Server.Runtime;
+using Ordo.StateMachine;
 
 namespace Ordo.Server;
 

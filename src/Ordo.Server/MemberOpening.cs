@@ -1,9 +1,9 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
-using Ordo.Carriers.Etcd;
-using Ordo.Node.Hosting;
+using Ordo.Server.Backends.Etcd;
 using Ordo.Server.Metrics;
 using Ordo.Server.Options;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Server;
 

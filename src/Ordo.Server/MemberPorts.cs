@@ -6,15 +6,15 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Ordo.Node.Hosting;
 using Ordo.Server.Access;
 using Ordo.Server.Grpc;
+using Ordo.Server.Http;
+using Ordo.Server.Http.OpenApi;
 using Ordo.Server.Metrics;
-using Ordo.Server.OnePort;
-using Ordo.Server.OpenApi;
+using Ordo.Server.Multiplexing;
 using Ordo.Server.Options;
-using Ordo.Server.Pages;
-using Ordo.Server.Rest;
+using Ordo.Server.Runtime;
+using Ordo.Server.WebConsole;
 
 namespace Ordo.Server;
 

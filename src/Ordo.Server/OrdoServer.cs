@@ -1,9 +1,9 @@
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging;
-using Ordo.Node.Hosting;
 using Ordo.Server.Access;
 using Ordo.Server.Metrics;
 using Ordo.Server.Options;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Server;
 

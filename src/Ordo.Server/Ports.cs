@@ -4,9 +4,9 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Ordo.Node.Hosting;
-using Ordo.Server.OnePort;
+using Ordo.Server.Multiplexing;
 using Ordo.Server.Options;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Server;
 

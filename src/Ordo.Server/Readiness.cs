@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Ordo.Node.Hosting;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Server;
 

@@ -1,8 +1,8 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Ordo.Server.Access;
-using Ordo.Server.Rest;
-using Ordo.State;
+using Ordo.Server.Http;
+using Ordo.StateMachine;
 
 namespace Ordo.Server;
 

@@ -3,8 +3,8 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
-using Ordo.Node.Hosting;
 using Ordo.Server.Options;
+using Ordo.Server.Runtime;
 using Ordo.Shared;
 
 namespace Ordo.Server;

@@ -18,7 +18,7 @@ internal static class ServerLogging
             logging.SetMinimumLevel(least);
             if (least == LogLevel.Warning)
             {
-                logging.AddFilter("Ordo.Node.Hosting.MemberHost", LogLevel.Information);
+                logging.AddFilter("Ordo.Server.Runtime.MemberHost", LogLevel.Information);
             }
 
             // A start that fails is one line of the process itself.

@@ -1,8 +1,8 @@
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using Ordo.Client;
-using Ordo.Node.Hosting;
 using Ordo.Server.Embedded;
+using Ordo.Server.Runtime;
 using Ordo.Storage;
 
 namespace Ordo.Testing;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Ordo.Machine;
+using Ordo.Primitives;
 
 namespace Ordo.Transfer;
 

@@ -1,5 +1,5 @@
-using Ordo.Classics.Machine;
-using Ordo.Machine;
+using Ordo.Classics.Core;
+using Ordo.Primitives;
 
 namespace Ordo.Classics.Tests;
 

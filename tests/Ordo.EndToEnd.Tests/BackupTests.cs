@@ -2,9 +2,9 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Ordo.EndToEnd.Tests.Clusters;
-using Ordo.Node;
-using Ordo.Node.Hosting;
-using Ordo.State;
+using Ordo.Replication;
+using Ordo.Server.Runtime;
+using Ordo.StateMachine;
 using Ordo.Storage;
 
 namespace Ordo.EndToEnd.Tests;

@@ -2,9 +2,9 @@ using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using Ordo.EndToEnd.Tests.Clusters;
-using Ordo.Machine;
-using Ordo.Node;
-using Ordo.Node.Wire;
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.Replication.Wire;
 
 namespace Ordo.EndToEnd.Tests;
 

@@ -10,7 +10,7 @@ public sealed partial class DocumentedCommandsTests
 {
     private const string Up = "./ordo up";
     private const string Watch = " --watch";
-    private const string Benchmarks = "dotnet run -c Release --project bench/Ordo.Benchmarks --";
+    private const string Benchmarks = "dotnet run -c Release --project tools/Ordo.Benchmarks --";
     private const string Prompt = "Type 'get' to trigger get_id() or 'quit' to exit: ";
 
     /// <summary>The pages with commands that a reader types one after the other, from a new cluster on.</summary>

@@ -3,7 +3,7 @@ using System.Net;
 using System.Security.Cryptography;
 using Ordo.Client;
 using Ordo.EndToEnd.Tests.Clusters;
-using Ordo.EndToEnd.Tests.MainJob;
+using Ordo.EndToEnd.Tests.Failover;
 
 namespace Ordo.EndToEnd.Tests;
 

@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 using Ordo.Client;
 using Ordo.EndToEnd.Tests.Clusters;
 using Ordo.EndToEnd.Tests.ExactlyOnce;
-using Ordo.EndToEnd.Tests.MainJob;
+using Ordo.EndToEnd.Tests.Failover;
 
 namespace Ordo.EndToEnd.Tests;
 

@@ -1,4 +1,4 @@
-using Ordo.EndToEnd.Tests.Machines;
+using Ordo.EndToEnd.Tests.MultiHost;
 
 namespace Ordo.EndToEnd.Tests;
 

@@ -1,5 +1,5 @@
 using Ordo.EndToEnd.Tests.Clusters;
-using Ordo.EndToEnd.Tests.MainJob;
+using Ordo.EndToEnd.Tests.Failover;
 
 namespace Ordo.EndToEnd.Tests;
 

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
-using Ordo.Machine;
-using Ordo.Olympics.Faces;
-using Ordo.Olympics.Machine;
+using Ordo.Olympics.Api;
+using Ordo.Olympics.Core;
+using Ordo.Primitives;
 
 namespace Ordo.Olympics.Tests;
 

@@ -1,4 +1,4 @@
-using Ordo.Olympics.Faces;
+using Ordo.Olympics.Api;
 
 namespace Ordo.Olympics.Tests;
 

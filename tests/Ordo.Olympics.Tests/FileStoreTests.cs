@@ -1,8 +1,8 @@
 using System.Text;
 using Ordo.CommandLine;
-using Ordo.Machine;
-using Ordo.Olympics.Machine;
+using Ordo.Olympics.Core;
 using Ordo.Olympics.Scores;
+using Ordo.Primitives;
 using Ordo.Storage;
 
 namespace Ordo.Olympics.Tests;

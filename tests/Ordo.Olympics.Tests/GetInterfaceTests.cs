@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
 using Ordo.Client;
-using Ordo.Olympics.Faces;
+using Ordo.Olympics.Api;
 
 namespace Ordo.Olympics.Tests;
 

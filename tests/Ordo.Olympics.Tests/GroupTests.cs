@@ -1,4 +1,4 @@
-using Ordo.Olympics.Machine;
+using Ordo.Olympics.Core;
 
 namespace Ordo.Olympics.Tests;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.AspNetCore.Builder;
-using Ordo.Hosting;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Olympics.Tests;
 

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Ordo.Olympics.Faces;
+using Ordo.Olympics.Api;
 
 namespace Ordo.Olympics.Tests;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Ordo.Olympics.Faces;
+using Ordo.Olympics.Api;
 
 namespace Ordo.Olympics.Tests;
 

@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Ordo.Client;
-using Ordo.Hosting;
-using Ordo.Olympics.Faces;
-using Ordo.Olympics.Machine;
+using Ordo.Olympics.Api;
+using Ordo.Olympics.Core;
+using Ordo.Systems.Hosting;
 using Ordo.Testing;
 
 namespace Ordo.Olympics.Tests;

@@ -1,8 +1,8 @@
 using System.Text;
 using Ordo.Client;
 using Ordo.CommandLine;
-using Ordo.Machine;
 using Ordo.Olympics.Scores;
+using Ordo.Primitives;
 using Ordo.Storage;
 using Ordo.Testing;
 

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using Ordo.Client;
-using Ordo.Olympics.Faces;
+using Ordo.Olympics.Api;
 using Ordo.Olympics.Scores;
 using Ordo.Testing;
 

@@ -1,8 +1,8 @@
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Olympics.Api;
 using Ordo.Olympics.Commands;
-using Ordo.Olympics.Faces;
-using Ordo.Olympics.Machine;
+using Ordo.Olympics.Core;
 using Ordo.Testing;
 
 namespace Ordo.Olympics.Tests;

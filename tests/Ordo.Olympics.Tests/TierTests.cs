@@ -3,10 +3,10 @@ using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Time.Testing;
 using Ordo.Client;
-using Ordo.Hosting;
-using Ordo.Olympics.Faces;
-using Ordo.Olympics.Machine;
+using Ordo.Olympics.Api;
+using Ordo.Olympics.Core;
 using Ordo.Olympics.Scores;
+using Ordo.Systems.Hosting;
 using Ordo.Testing;
 
 namespace Ordo.Olympics.Tests;

@@ -1,6 +1,6 @@
-using Ordo.Machine;
-using Ordo.Olympics.Machine;
-using Ordo.Systems.Machine;
+using Ordo.Olympics.Core;
+using Ordo.Primitives;
+using Ordo.Systems.Core;
 
 namespace Ordo.Olympics.Tests;
 

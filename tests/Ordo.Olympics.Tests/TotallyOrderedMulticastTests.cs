@@ -1,5 +1,5 @@
-using Ordo.Machine;
-using Ordo.Systems.Machine;
+using Ordo.Primitives;
+using Ordo.Systems.Core;
 
 namespace Ordo.Olympics.Tests;
 

@@ -14,7 +14,7 @@ public static class Repository
     public static string Ordo =>
         Environment.GetEnvironmentVariable("ORDO_EXE") is { Length: > 0 } named
             ? Path.GetFullPath(named)
-            : Built("Ordo", "ordo");
+            : Built("Ordo.Cli", "ordo");
 
     /// <summary>The executable of a project that was built with these tests.</summary>
     public static string Built(string project, string program)

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Threading.RateLimiting;
 using Microsoft.AspNetCore.Http;
-using Ordo.Server.Rest;
+using Ordo.Server.Http;
 
 namespace Ordo.Server.Access;
 

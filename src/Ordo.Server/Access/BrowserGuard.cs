@@ -1,9 +1,9 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Ordo.Server.Http;
 using Ordo.Server.Options;
-using Ordo.Server.Pages;
-using Ordo.Server.Rest;
+using Ordo.Server.WebConsole;
 using Ordo.Shared;
 
 namespace Ordo.Server.Access;

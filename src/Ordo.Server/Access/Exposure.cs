@@ -1,8 +1,8 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
-using Ordo.Node.Hosting;
 using Ordo.Server.Options;
-using Ordo.State;
+using Ordo.Server.Runtime;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Access;
 

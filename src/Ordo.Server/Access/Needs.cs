@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Ordo.State;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Access;
 

@@ -1,12 +1,12 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Ordo.Machine;
-using Ordo.Node;
-using Ordo.Node.Hosting;
+using Ordo.Primitives;
+using Ordo.Replication;
 using Ordo.Server.Access;
 using Ordo.Server.Options;
-using Ordo.State;
+using Ordo.Server.Runtime;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Embedded;
 

@@ -1,5 +1,5 @@
-using Ordo.Node.Hosting;
-using Ordo.State;
+using Ordo.Server.Runtime;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Embedded;
 

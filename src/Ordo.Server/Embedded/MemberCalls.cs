@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
 using Ordo.Client;
-using Ordo.Node;
-using Ordo.Node.Hosting;
-using Ordo.Server.Rest;
-using Ordo.State;
+using Ordo.Replication;
+using Ordo.Server.Http;
+using Ordo.Server.Runtime;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Embedded;
 
@@ -129,7 +129,7 @@ internal sealed class MemberCalls(IMember member, Func<TimeSpan> timeout, TimePr
     /// </summary>
     public async IAsyncEnumerable<TopicPage> ReadTopicAsync(
         string topic,
-        State.TopicPlace from,
+        StateMachine.TopicPlace from,
         bool waitsForTopic,
         [EnumeratorCancellation] CancellationToken cancellation
     )

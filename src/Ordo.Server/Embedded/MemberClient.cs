@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Ordo.Client;
-using Ordo.Node.Hosting;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Embedded;
 
@@ -68,7 +68,7 @@ internal sealed class MemberClient(IMember member, Func<TimeSpan> timeout, TimeP
     )
     {
         _calls.ThrowIfClosed();
-        IReadOnlyList<State.TopicView> page = [];
+        IReadOnlyList<StateMachine.TopicView> page = [];
         do
         {
             var after = page.Count == 0 ? "" : page[^1].Name;

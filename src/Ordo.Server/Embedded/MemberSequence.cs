@@ -1,7 +1,7 @@
 using Ordo.Client;
 using Ordo.Server.Grpc;
-using Ordo.Server.Rest;
-using Ordo.State;
+using Ordo.Server.Http;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Embedded;
 

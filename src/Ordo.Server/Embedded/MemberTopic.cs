@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Ordo.Client;
-using Ordo.State;
+using Ordo.StateMachine;
 using TopicCheckpoint = Ordo.Client.TopicCheckpoint;
 using TopicLimits = Ordo.Client.TopicLimits;
 using TopicPlace = Ordo.Client.TopicPlace;
@@ -49,7 +49,7 @@ internal sealed class MemberTopic(MemberCalls calls, string name, bool mustExist
     )
     {
         Limits.CheckOffset(from.Next, least: 0);
-        var cursor = new State.TopicPlace(from.Topic, from.Next);
+        var cursor = new StateMachine.TopicPlace(from.Topic, from.Next);
         await foreach (var page in calls.ReadTopicAsync(name, cursor, waitsForTopic: !mustExist, cancellationToken))
         {
             Shown.ThrowUnlessMessages(page, name);
@@ -152,7 +152,7 @@ internal sealed class MemberTopic(MemberCalls calls, string name, bool mustExist
 
     private async Task<TopicInfo> SetAsync(TopicLimits limits, bool change, CancellationToken cancellation)
     {
-        var asked = new State.TopicLimits(
+        var asked = new StateMachine.TopicLimits(
             limits.MaxMessages ?? 0,
             limits.MaxBytes ?? 0,
             (long)(limits.MaxAge?.TotalMilliseconds ?? 0),

@@ -1,6 +1,6 @@
 using Ordo.Client;
-using Ordo.Server.Rest;
-using Ordo.State;
+using Ordo.Server.Http;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Embedded;
 
@@ -88,7 +88,7 @@ internal static class Shown
         return bytes;
     }
 
-    private static Client.TopicLimits Of(State.TopicLimits limits) =>
+    private static Client.TopicLimits Of(StateMachine.TopicLimits limits) =>
         new(
             limits.MaxMessages == 0 ? null : limits.MaxMessages,
             limits.MaxBytes == 0 ? null : limits.MaxBytes,

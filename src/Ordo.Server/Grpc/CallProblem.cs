@@ -1,8 +1,8 @@
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
-using Ordo.Node;
-using Ordo.Server.Rest;
-using Ordo.State;
+using Ordo.Replication;
+using Ordo.Server.Http;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Grpc;
 

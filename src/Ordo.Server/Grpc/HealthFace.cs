@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Grpc.Health.V1;
-using Ordo.Node.Hosting;
 using Ordo.Protocol.V1;
+using Ordo.Server.Runtime;
 using static Grpc.Health.V1.HealthCheckResponse.Types;
 
 namespace Ordo.Server.Grpc;

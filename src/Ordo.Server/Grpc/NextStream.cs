@@ -1,12 +1,12 @@
 using System.Diagnostics;
 using System.IO.Pipelines;
 using Grpc.Core;
-using Ordo.Node;
-using Ordo.Node.Hosting;
 using Ordo.Protocol.V1;
+using Ordo.Replication;
 using Ordo.Server.Access;
-using Ordo.Server.Rest;
-using Ordo.State;
+using Ordo.Server.Http;
+using Ordo.Server.Runtime;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Grpc;
 

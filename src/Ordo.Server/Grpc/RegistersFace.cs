@@ -1,6 +1,6 @@
 using Grpc.Core;
 using Ordo.Protocol.V1;
-using Ordo.State;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Grpc;
 

@@ -4,7 +4,7 @@ using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Ordo.Node;
+using Ordo.Replication;
 using Ordo.Server.Access;
 
 namespace Ordo.Server.Grpc;

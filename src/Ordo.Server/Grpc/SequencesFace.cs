@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Ordo.Protocol.V1;
 using Ordo.Server.Access;
-using Ordo.State;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Grpc;
 

@@ -1,8 +1,8 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Ordo.Protocol.V1;
-using Ordo.State;
-using TopicLimits = Ordo.State.TopicLimits;
+using Ordo.StateMachine;
+using TopicLimits = Ordo.StateMachine.TopicLimits;
 
 namespace Ordo.Server.Grpc;
 

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Configuration;
 using OpenTelemetry.Resources;
-using Ordo.Machine;
+using Ordo.Primitives;
 using Ordo.Server.Options;
 
 namespace Ordo.Server.Metrics;

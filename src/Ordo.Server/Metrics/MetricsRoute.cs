@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Ordo.Server.Access;
-using Ordo.Server.OpenApi;
-using Ordo.State;
+using Ordo.Server.Http.OpenApi;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Metrics;
 

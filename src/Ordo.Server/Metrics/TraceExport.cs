@@ -3,8 +3,8 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using OpenTelemetry;
 using OpenTelemetry.Trace;
-using Ordo.Node.Hosting;
 using Ordo.Server.Options;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Metrics;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Microsoft.Extensions.Configuration;
-using Ordo.Carriers.Etcd;
+using Ordo.Server.Backends.Etcd;
 
 namespace Ordo.Server.Options;
 

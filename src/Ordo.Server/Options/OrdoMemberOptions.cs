@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
-using Ordo.Carriers.Etcd;
-using Ordo.Node.Hosting;
+using Ordo.Server.Backends.Etcd;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Options;
 

@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Ordo.Machine;
+using Ordo.Primitives;
 
 namespace Ordo.Storage;
 

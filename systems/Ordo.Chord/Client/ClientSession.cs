@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Ordo.Chord.Classic;
 using Ordo.CommandLine;
-using Ordo.Machine;
+using Ordo.Primitives;
 
 namespace Ordo.Chord.Client;
 

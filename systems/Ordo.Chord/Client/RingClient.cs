@@ -1,6 +1,6 @@
 using Grpc.Core;
+using Ordo.Chord.Core;
 using Ordo.Chord.Links;
-using Ordo.Chord.Machine;
 using Ordo.Chord.V1;
 using Ordo.CommandLine;
 

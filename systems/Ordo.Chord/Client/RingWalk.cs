@@ -1,10 +1,10 @@
 using Grpc.Core;
+using Ordo.Chord.Core;
 using Ordo.Chord.Links;
-using Ordo.Chord.Machine;
 using Ordo.Chord.V1;
 using Ordo.Chord.Web;
 using Ordo.CommandLine;
-using NodeRef = Ordo.Chord.Machine.NodeRef;
+using NodeRef = Ordo.Chord.Core.NodeRef;
 
 namespace Ordo.Chord.Client;
 

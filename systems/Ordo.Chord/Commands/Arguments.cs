@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Ordo.Chord.Machine;
+using Ordo.Chord.Core;
 using Ordo.CommandLine;
 
 namespace Ordo.Chord.Commands;

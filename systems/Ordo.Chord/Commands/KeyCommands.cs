@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Text;
 using Grpc.Core;
 using Ordo.Chord.Client;
-using Ordo.Chord.Machine;
+using Ordo.Chord.Core;
 using Ordo.CommandLine;
 
 namespace Ordo.Chord.Commands;

@@ -1,9 +1,8 @@
 using Grpc.Core;
+using Ordo.Chord.Core;
 using Ordo.Chord.Links;
-using Ordo.Chord.Machine;
 using Ordo.Chord.Node;
 using Ordo.CommandLine;
-using Ordo.Hosting;
 
 namespace Ordo.Chord.Commands;
 

@@ -2,7 +2,6 @@ using System.CommandLine;
 using Ordo.Chord.Classic;
 using Ordo.Chord.Registry;
 using Ordo.CommandLine;
-using Ordo.Hosting;
 
 namespace Ordo.Chord.Commands;
 

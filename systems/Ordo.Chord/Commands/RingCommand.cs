@@ -2,7 +2,7 @@ using Grpc.Core;
 using Ordo.Chord.Client;
 using Ordo.Chord.Web;
 using Ordo.CommandLine;
-using Ordo.Machine;
+using Ordo.Primitives;
 
 namespace Ordo.Chord.Commands;
 

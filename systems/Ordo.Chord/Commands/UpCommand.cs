@@ -1,9 +1,8 @@
 using System.Globalization;
 using Grpc.Core;
 using Ordo.Chord.Classic;
-using Ordo.Chord.Machine;
+using Ordo.Chord.Core;
 using Ordo.CommandLine;
-using Ordo.Hosting;
 
 namespace Ordo.Chord.Commands;
 

@@ -1,5 +1,5 @@
 using Ordo.CommandLine;
-using Ordo.Hosting;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Chord.Links;
 

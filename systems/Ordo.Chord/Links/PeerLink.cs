@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 using Grpc.Core;
-using Ordo.Chord.Faces;
+using Ordo.Chord.Services;
 using Ordo.Chord.V1;
 using Ordo.CommandLine;
 

@@ -1,5 +1,5 @@
 using Grpc.Core;
-using Ordo.Chord.Machine;
+using Ordo.Chord.Core;
 using Ordo.CommandLine;
 
 namespace Ordo.Chord.Links;

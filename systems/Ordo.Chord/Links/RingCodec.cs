@@ -2,9 +2,9 @@ using System.Buffers.Binary;
 using System.Diagnostics;
 using Google.Protobuf;
 using Google.Protobuf.Collections;
-using Ordo.Chord.Machine;
-using Ordo.Chord.Machine.Keys;
-using Ordo.Chord.Machine.Messages;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Keys;
+using Ordo.Chord.Core.Messages;
 using Ordo.CommandLine;
 using Wire = Ordo.Chord.V1;
 

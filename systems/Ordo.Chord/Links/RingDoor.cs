@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Ordo.Chord.V1;
 using Ordo.CommandLine;
-using NodeRef = Ordo.Chord.Machine.NodeRef;
+using NodeRef = Ordo.Chord.Core.NodeRef;
 
 namespace Ordo.Chord.Links;
 

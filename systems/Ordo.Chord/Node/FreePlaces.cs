@@ -1,6 +1,6 @@
 using Grpc.Core;
 using Ordo.Chord.Client;
-using Ordo.Chord.Machine;
+using Ordo.Chord.Core;
 using Ordo.CommandLine;
 
 namespace Ordo.Chord.Node;

@@ -1,6 +1,6 @@
-using Ordo.Chord.Machine;
-using Ordo.Chord.Machine.Messages;
-using Ordo.Machine;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Messages;
+using Ordo.Primitives;
 
 namespace Ordo.Chord.Node;
 
@@ -20,7 +20,7 @@ internal sealed record Submitted(OperationKind Kind, string Key, string? Text, T
 internal sealed record Lost(string Address) : Input;
 
 /// <summary>A message that others answered for a node of the classic protocol.</summary>
-internal sealed record Posted(Machine.Envelope Envelope) : Input;
+internal sealed record Posted(Core.Envelope Envelope) : Input;
 
 /// <summary>Something rare that is done between two messages.</summary>
 /// <param name="Abandon">Tells whoever waits for it that the host has ended.</param>

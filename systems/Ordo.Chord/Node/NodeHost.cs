@@ -1,14 +1,14 @@
 using System.Globalization;
 using System.Threading.Channels;
 using Grpc.Core;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Keys;
+using Ordo.Chord.Core.Maintenance;
+using Ordo.Chord.Core.Messages;
 using Ordo.Chord.Links;
-using Ordo.Chord.Machine;
-using Ordo.Chord.Machine.Keys;
-using Ordo.Chord.Machine.Maintenance;
-using Ordo.Chord.Machine.Messages;
 using Ordo.Chord.RegistryRing;
 using Ordo.CommandLine;
-using Ordo.Machine;
+using Ordo.Primitives;
 
 namespace Ordo.Chord.Node;
 
@@ -34,7 +34,7 @@ internal sealed class NodeHost : IAsyncDisposable
         new BoundedChannelOptions(MaxInputs) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait }
     );
     private readonly Dictionary<(RingId Node, ulong Number), Submitted> _waiting = [];
-    private readonly Queue<Machine.Envelope> _here = new();
+    private readonly Queue<Core.Envelope> _here = new();
     private readonly List<ChordNode> _nodes = [];
     private readonly DepartedRanges _departed = new();
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -478,7 +478,7 @@ internal sealed class NodeHost : IAsyncDisposable
 
         if (message is Question question)
         {
-            Send(new Machine.Envelope(new NodeRef(to, Address), from, new NotOnRing(question.Number)));
+            Send(new Core.Envelope(new NodeRef(to, Address), from, new NotOnRing(question.Number)));
         }
     }
 
@@ -530,7 +530,7 @@ internal sealed class NodeHost : IAsyncDisposable
         node.Outbox.Clear();
     }
 
-    private void Send(Machine.Envelope envelope)
+    private void Send(Core.Envelope envelope)
     {
         if (envelope.To.Address == Address)
         {

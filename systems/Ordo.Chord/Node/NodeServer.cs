@@ -2,14 +2,14 @@ using System.Security.Cryptography;
 using Grpc.Core;
 using Ordo.Chord.Classic;
 using Ordo.Chord.Client;
-using Ordo.Chord.Faces;
+using Ordo.Chord.Core;
 using Ordo.Chord.Links;
-using Ordo.Chord.Machine;
 using Ordo.Chord.RegistryRing;
+using Ordo.Chord.Services;
 using Ordo.Chord.Web;
 using Ordo.CommandLine;
-using Ordo.Hosting;
-using Ordo.Machine;
+using Ordo.Primitives;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Chord.Node;
 

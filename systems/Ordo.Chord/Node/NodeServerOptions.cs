@@ -1,4 +1,4 @@
-using Ordo.Chord.Machine;
+using Ordo.Chord.Core;
 using Ordo.CommandLine;
 
 namespace Ordo.Chord.Node;

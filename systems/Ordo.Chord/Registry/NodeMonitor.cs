@@ -1,8 +1,8 @@
 using Grpc.Core;
 using Ordo.Chord.Classic;
-using Ordo.Chord.Machine.Registry;
+using Ordo.Chord.Core.Registry;
 using Ordo.CommandLine;
-using Ordo.Machine;
+using Ordo.Primitives;
 
 namespace Ordo.Chord.Registry;
 

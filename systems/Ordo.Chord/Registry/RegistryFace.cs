@@ -1,6 +1,6 @@
 using Grpc.Core;
 using Ordo.Chord.Classic;
-using Ordo.Chord.Machine.Registry;
+using Ordo.Chord.Core.Registry;
 using Ordo.CommandLine;
 
 namespace Ordo.Chord.Registry;

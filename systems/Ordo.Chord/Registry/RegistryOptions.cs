@@ -1,4 +1,4 @@
-using Ordo.Chord.Machine.Registry;
+using Ordo.Chord.Core.Registry;
 using Ordo.CommandLine;
 
 namespace Ordo.Chord.Registry;

@@ -1,7 +1,7 @@
 using Ordo.Chord.Links;
 using Ordo.CommandLine;
-using Ordo.Hosting;
 using Ordo.Storage;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Chord.Registry;
 

@@ -1,5 +1,5 @@
 using Ordo.Chord.Classic;
-using Ordo.Chord.Machine.Registry;
+using Ordo.Chord.Core.Registry;
 using Ordo.CommandLine;
 
 namespace Ordo.Chord.Registry;

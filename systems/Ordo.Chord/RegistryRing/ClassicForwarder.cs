@@ -2,9 +2,9 @@ using System.Diagnostics;
 using System.Globalization;
 using Grpc.Core;
 using Ordo.Chord.Classic;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Messages;
 using Ordo.Chord.Links;
-using Ordo.Chord.Machine;
-using Ordo.Chord.Machine.Messages;
 using Ordo.CommandLine;
 
 namespace Ordo.Chord.RegistryRing;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Ordo.Chord.Classic;
-using Ordo.Chord.Machine;
-using Ordo.Chord.Machine.Keys;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Keys;
 
 namespace Ordo.Chord.RegistryRing;
 

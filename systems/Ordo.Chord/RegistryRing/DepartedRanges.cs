@@ -1,5 +1,5 @@
-using Ordo.Chord.Machine;
-using Ordo.Machine;
+using Ordo.Chord.Core;
+using Ordo.Primitives;
 
 namespace Ordo.Chord.RegistryRing;
 

@@ -1,5 +1,5 @@
 using Ordo.Chord.Classic;
-using Ordo.Chord.Machine;
+using Ordo.Chord.Core;
 
 namespace Ordo.Chord.RegistryRing;
 

@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Ordo.Chord.Classic;
-using Ordo.Chord.Machine;
-using Ordo.Chord.Machine.Keys;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Keys;
 using Ordo.Chord.Node;
 using Ordo.CommandLine;
 

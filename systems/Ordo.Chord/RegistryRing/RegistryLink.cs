@@ -1,10 +1,10 @@
 using System.Globalization;
 using Grpc.Core;
 using Ordo.Chord.Classic;
-using Ordo.Chord.Machine;
+using Ordo.Chord.Core;
 using Ordo.Chord.Node;
 using Ordo.CommandLine;
-using NodeRef = Ordo.Chord.Machine.NodeRef;
+using NodeRef = Ordo.Chord.Core.NodeRef;
 
 namespace Ordo.Chord.RegistryRing;
 

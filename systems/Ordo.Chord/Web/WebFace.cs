@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Ordo.CommandLine;
-using Ordo.Hosting;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Chord.Web;
 

@@ -3,9 +3,9 @@ using System.Buffers.Text;
 using System.IO.Pipelines;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
+using Ordo.Classics.Core.Files;
 using Ordo.Classics.Hosting;
-using Ordo.Classics.Machine.Files;
-using Ordo.Hosting;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Classics.Files;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
+using Ordo.Classics.Core.Files;
 using Ordo.Classics.Hosting;
-using Ordo.Classics.Machine.Files;
 using Ordo.CommandLine;
 
 namespace Ordo.Classics.Files;

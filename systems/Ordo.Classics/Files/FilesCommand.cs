@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Ordo.CommandLine;
-using Ordo.Machine;
+using Ordo.Primitives;
 using Ordo.Systems;
 
 namespace Ordo.Classics.Files;

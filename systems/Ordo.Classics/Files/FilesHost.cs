@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
+using Ordo.Classics.Core;
+using Ordo.Classics.Core.Files;
 using Ordo.Classics.Hosting;
-using Ordo.Classics.Machine;
-using Ordo.Classics.Machine.Files;
 using Ordo.CommandLine;
-using Ordo.Hosting;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Classics.Files;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Ordo.Classics.Machine.Files;
+using Ordo.Classics.Core.Files;
 using Ordo.CommandLine;
 
 namespace Ordo.Classics.Files;

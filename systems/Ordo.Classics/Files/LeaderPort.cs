@@ -1,10 +1,10 @@
 using System.IO.Pipelines;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
+using Ordo.Classics.Core;
+using Ordo.Classics.Core.Files;
 using Ordo.Classics.Hosting;
-using Ordo.Classics.Machine;
-using Ordo.Classics.Machine.Files;
-using Ordo.Hosting;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Classics.Files;
 

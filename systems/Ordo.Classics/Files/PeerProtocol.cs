@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Numerics;
-using Ordo.Classics.Machine.Files;
+using Ordo.Classics.Core.Files;
 
 namespace Ordo.Classics.Files;
 

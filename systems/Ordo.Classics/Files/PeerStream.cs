@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Text;
 using System.Threading.Channels;
-using Ordo.Classics.Machine.Files;
+using Ordo.Classics.Core.Files;
 
 namespace Ordo.Classics.Files;
 

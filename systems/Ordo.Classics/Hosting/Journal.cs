@@ -1,5 +1,5 @@
 using Ordo.CommandLine;
-using Ordo.Machine;
+using Ordo.Primitives;
 using Ordo.Storage;
 
 namespace Ordo.Classics.Hosting;

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Threading.Channels;
-using Ordo.Classics.Machine;
+using Ordo.Classics.Core;
 using Ordo.CommandLine;
-using Ordo.Machine;
+using Ordo.Primitives;
 using Ordo.Storage;
 
 namespace Ordo.Classics.Hosting;

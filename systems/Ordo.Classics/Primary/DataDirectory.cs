@@ -1,6 +1,6 @@
 using System.Globalization;
+using Ordo.Classics.Core.Primary;
 using Ordo.Classics.Hosting;
-using Ordo.Classics.Machine.Primary;
 using Ordo.CommandLine;
 
 namespace Ordo.Classics.Primary;

@@ -1,7 +1,7 @@
 using System.Net;
+using Ordo.Classics.Core;
+using Ordo.Classics.Core.Primary;
 using Ordo.Classics.Hosting;
-using Ordo.Classics.Machine;
-using Ordo.Classics.Machine.Primary;
 using Ordo.CommandLine;
 
 namespace Ordo.Classics.Primary;

@@ -1,7 +1,7 @@
 using System.Threading.Channels;
+using Ordo.Classics.Core;
+using Ordo.Classics.Core.Primary;
 using Ordo.Classics.Hosting;
-using Ordo.Classics.Machine;
-using Ordo.Classics.Machine.Primary;
 
 namespace Ordo.Classics.Primary;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Ordo.Classics.Machine.Primary;
+using Ordo.Classics.Core.Primary;
 
 namespace Ordo.Classics.Primary;
 

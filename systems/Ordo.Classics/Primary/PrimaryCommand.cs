@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Net;
+using Ordo.Classics.Core.Primary;
 using Ordo.Classics.Hosting;
-using Ordo.Classics.Machine.Primary;
 using Ordo.CommandLine;
-using Ordo.Hosting;
 using Ordo.Systems;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Classics.Primary;
 

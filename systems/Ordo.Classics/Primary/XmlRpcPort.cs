@@ -2,7 +2,8 @@ using System.Net;
 using System.Xml;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Ordo.Hosting;
+using Ordo.CommandLine;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Classics.Primary;
 

@@ -1,7 +1,6 @@
 using Ordo.Classics.Raft.Wire;
-using Ordo.Machine;
-using Ordo.Ordering;
-using Ordo.Ordering.Raft;
+using Ordo.Primitives;
+using Ordo.Raft;
 
 namespace Ordo.Classics.Raft;
 
@@ -269,7 +268,7 @@ internal sealed class NodeMachine
         return answer;
     }
 
-    private void Apply(Ordering.Entry entry)
+    private void Apply(Ordo.Raft.Entry entry)
     {
         if (RaftWire.ReadSet(entry) is var (key, value))
         {

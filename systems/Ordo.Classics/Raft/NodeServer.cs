@@ -3,10 +3,9 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Ordo.Classics.Raft.Wire;
 using Ordo.CommandLine;
-using Ordo.Hosting;
-using Ordo.Machine;
-using Ordo.Ordering;
-using Ordo.Ordering.Raft;
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Classics.Raft;
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Ordo.Classics.Raft.Wire;
-using Ordo.Machine;
-using Ordo.Ordering.Raft;
+using Ordo.Primitives;
+using Ordo.Raft;
 
 namespace Ordo.Classics.Raft;
 

@@ -3,7 +3,7 @@ using Grpc.Core;
 using Grpc.Net.Client;
 using Ordo.Classics.Raft.Wire;
 using Ordo.CommandLine;
-using Ordo.Hosting;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Classics.Raft;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Ordo.CommandLine;
-using Ordo.Machine;
+using Ordo.Primitives;
 
 namespace Ordo.Classics.Raft;
 

@@ -1,8 +1,7 @@
 using Google.Protobuf;
 using Ordo.Classics.Raft.Wire;
-using Ordo.Machine;
-using Ordo.Ordering;
-using Ordo.Ordering.Raft;
+using Ordo.Primitives;
+using Ordo.Raft;
 
 namespace Ordo.Classics.Raft;
 
@@ -23,7 +22,7 @@ internal static class RaftWire
         new Wire.Entry { Command = { key, value } }.ToByteArray();
 
     /// <summary>Returns the key and value that an entry sets, or null for a no-op.</summary>
-    public static (string Key, string Value)? ReadSet(Ordering.Entry entry) =>
+    public static (string Key, string Value)? ReadSet(Ordo.Raft.Entry entry) =>
         Wire.Entry.Parser.ParseFrom(entry.Command.Span).Command is [not NoOpKey and var key, var value]
             ? (key, value)
             : null;
@@ -61,7 +60,7 @@ internal static class RaftWire
     public static AppendRequest Read(AppendEntriesRequest request)
     {
         var previous = new LogIndex(AtLeastNone(request.PrevLogIndex));
-        var entries = request.Entries.Select(entry => new Ordering.Entry(
+        var entries = request.Entries.Select(entry => new Ordo.Raft.Entry(
             new(entry.Index),
             new(entry.Term),
             EntryKind.Command,
@@ -108,7 +107,7 @@ internal static class RaftWire
         LogIndex previous,
         Term previousTerm,
         LogIndex commit,
-        ReadOnlySpan<Ordering.Entry> entries
+        ReadOnlySpan<Ordo.Raft.Entry> entries
     )
     {
         var request = new AppendEntriesRequest

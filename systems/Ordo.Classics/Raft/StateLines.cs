@@ -1,5 +1,4 @@
-using Ordo.Ordering;
-using Ordo.Ordering.Raft;
+using Ordo.Raft;
 
 namespace Ordo.Classics.Raft;
 

@@ -1,5 +1,5 @@
+using Ordo.Classics.Core.Sequencer;
 using Ordo.Classics.Hosting;
-using Ordo.Classics.Machine.Sequencer;
 using Ordo.CommandLine;
 
 namespace Ordo.Classics.Sequencer;

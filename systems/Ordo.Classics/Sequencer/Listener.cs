@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using Ordo.Hosting;
+using Ordo.CommandLine;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Classics.Sequencer;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Ordo.Classics.Hosting;
 using Ordo.CommandLine;
-using Ordo.Hosting;
 using Ordo.Systems;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Classics.Sequencer;
 

@@ -1,10 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
+using Ordo.Classics.Core;
+using Ordo.Classics.Core.Sequencer;
 using Ordo.Classics.Hosting;
-using Ordo.Classics.Machine;
-using Ordo.Classics.Machine.Sequencer;
 using Ordo.CommandLine;
-using Ordo.Hosting;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Classics.Sequencer;
 

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using Ordo.Classics.Core.Sequencer;
 using Ordo.Classics.Hosting;
-using Ordo.Classics.Machine.Sequencer;
-using Ordo.Hosting;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Classics.Sequencer;
 

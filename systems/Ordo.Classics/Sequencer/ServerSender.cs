@@ -2,9 +2,9 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Threading.Channels;
+using Ordo.Classics.Core;
+using Ordo.Classics.Core.Sequencer;
 using Ordo.Classics.Hosting;
-using Ordo.Classics.Machine;
-using Ordo.Classics.Machine.Sequencer;
 
 namespace Ordo.Classics.Sequencer;
 

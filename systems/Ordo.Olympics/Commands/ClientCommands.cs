@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Ordo.CommandLine;
-using Ordo.Olympics.Faces;
+using Ordo.Olympics.Api;
 using Ordo.Olympics.Scores;
 using Ordo.Systems;
 

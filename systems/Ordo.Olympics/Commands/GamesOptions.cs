@@ -4,7 +4,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Ordo.CommandLine;
-using Ordo.Olympics.Faces;
+using Ordo.Olympics.Api;
 using Ordo.Server.Options;
 using Ordo.Systems;
 

@@ -4,10 +4,10 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Ordo.Client;
 using Ordo.CommandLine;
-using Ordo.Hosting;
-using Ordo.Olympics.Faces;
-using Ordo.Olympics.Machine;
+using Ordo.Olympics.Api;
+using Ordo.Olympics.Core;
 using Ordo.Olympics.Web;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Olympics.Commands;
 

@@ -3,12 +3,12 @@ using System.Globalization;
 using System.Net;
 using Microsoft.AspNetCore.Http;
 using Ordo.CommandLine;
-using Ordo.Hosting;
-using Ordo.Olympics.Faces;
-using Ordo.Olympics.Machine;
+using Ordo.Olympics.Api;
+using Ordo.Olympics.Core;
 using Ordo.Olympics.Scores;
 using Ordo.Olympics.Web;
 using Ordo.Systems;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Olympics.Commands;
 

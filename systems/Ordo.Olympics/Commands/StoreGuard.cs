@@ -1,7 +1,7 @@
 using Ordo.Client;
 using Ordo.CommandLine;
-using Ordo.Olympics.Faces;
-using Ordo.Olympics.Machine;
+using Ordo.Olympics.Api;
+using Ordo.Olympics.Core;
 
 namespace Ordo.Olympics.Commands;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Ordo.CommandLine;
-using Ordo.Olympics.Machine;
+using Ordo.Olympics.Core;
 
 namespace Ordo.Olympics.Scores;
 

@@ -2,8 +2,8 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Ordo.Olympics.Faces;
-using Ordo.Olympics.Machine;
+using Ordo.Olympics.Api;
+using Ordo.Olympics.Core;
 
 namespace Ordo.Olympics.Scores;
 

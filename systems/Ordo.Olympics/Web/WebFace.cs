@@ -1,9 +1,9 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
-using Ordo.Hosting;
-using Ordo.Olympics.Faces;
-using Ordo.Olympics.Machine;
+using Ordo.Olympics.Api;
+using Ordo.Olympics.Core;
 using Ordo.Olympics.Scores;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Olympics.Web;
 

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Net;
 using Ordo.CommandLine;
-using Ordo.Machine;
+using Ordo.Primitives;
+using Ordo.Transfer.Core.Classic;
 using Ordo.Transfer.Keys;
-using Ordo.Transfer.Machine.Classic;
 using Ordo.Transfer.Receiving;
 using Ordo.Transfer.Receiving.Fast;
 using Ordo.Transfer.Storage;

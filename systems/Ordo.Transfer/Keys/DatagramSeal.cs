@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
-using Ordo.Transfer.Machine.Wire;
+using Ordo.Transfer.Core.Wire;
 
 namespace Ordo.Transfer.Keys;
 

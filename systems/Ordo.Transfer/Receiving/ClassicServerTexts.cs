@@ -1,6 +1,6 @@
 using System.Globalization;
-using Ordo.Machine;
-using Ordo.Transfer.Machine;
+using Ordo.Primitives;
+using Ordo.Transfer.Core;
 using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Receiving;

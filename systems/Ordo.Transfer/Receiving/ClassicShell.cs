@@ -1,7 +1,7 @@
-using Ordo.Machine;
-using Ordo.Transfer.Machine;
-using Ordo.Transfer.Machine.Classic;
-using Ordo.Transfer.Machine.Names;
+using Ordo.Primitives;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.Names;
 using Ordo.Transfer.Storage;
 using Ordo.Transfer.Udp;
 

@@ -1,4 +1,4 @@
-using Ordo.Transfer.Machine;
+using Ordo.Transfer.Core;
 using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Receiving;

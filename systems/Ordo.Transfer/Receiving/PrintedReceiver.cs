@@ -1,7 +1,7 @@
 using System.Globalization;
-using Ordo.Machine;
-using Ordo.Transfer.Machine;
-using Ordo.Transfer.Machine.Classic;
+using Ordo.Primitives;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Classic;
 using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Receiving;

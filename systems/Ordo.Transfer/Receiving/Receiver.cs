@@ -1,6 +1,6 @@
-using Ordo.Machine;
-using Ordo.Transfer.Machine.Classic;
-using Ordo.Transfer.Machine.Wire;
+using Ordo.Primitives;
+using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.Wire;
 using Ordo.Transfer.Receiving.Fast;
 using Ordo.Transfer.Storage;
 using Ordo.Transfer.Udp;

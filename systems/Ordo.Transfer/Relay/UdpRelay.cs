@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Net;
-using Ordo.Machine;
-using Ordo.Transfer.Machine;
+using Ordo.Primitives;
+using Ordo.Transfer.Core;
 using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Relay;

@@ -1,7 +1,7 @@
 using Ordo.CommandLine;
-using Ordo.Machine;
-using Ordo.Transfer.Machine;
-using Ordo.Transfer.Machine.Classic;
+using Ordo.Primitives;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Classic;
 using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Sending;

@@ -1,6 +1,6 @@
 using Ordo.CommandLine;
-using Ordo.Transfer.Machine;
-using Ordo.Transfer.Machine.Classic;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Classic;
 using Ordo.Transfer.Sending.Fast;
 using Ordo.Transfer.Udp;
 

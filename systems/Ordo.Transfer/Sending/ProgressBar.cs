@@ -1,5 +1,5 @@
 using System.Globalization;
-using Ordo.Machine;
+using Ordo.Primitives;
 
 namespace Ordo.Transfer.Sending;
 

@@ -1,6 +1,6 @@
 using System.Text;
-using Ordo.Transfer.Machine.Classic;
-using Ordo.Transfer.Machine.Names;
+using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.Names;
 
 namespace Ordo.Transfer.Sending;
 

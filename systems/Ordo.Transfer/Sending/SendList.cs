@@ -1,6 +1,6 @@
 using Ordo.CommandLine;
-using Ordo.Transfer.Machine.Names;
-using Ordo.Transfer.Machine.Records;
+using Ordo.Transfer.Core.Names;
+using Ordo.Transfer.Core.Records;
 using Ordo.Transfer.Storage;
 
 namespace Ordo.Transfer.Sending;

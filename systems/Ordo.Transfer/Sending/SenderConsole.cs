@@ -1,5 +1,5 @@
 using Ordo.CommandLine;
-using Ordo.Machine;
+using Ordo.Primitives;
 
 namespace Ordo.Transfer.Sending;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Ordo.Storage;
-using Ordo.Transfer.Machine.Names;
+using Ordo.Transfer.Core.Names;
 
 namespace Ordo.Transfer.Storage;
 

@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
-using Ordo.Transfer.Machine;
+using Ordo.Transfer.Core;
 using static Ordo.Transfer.Udp.LinuxSockets;
 
 namespace Ordo.Transfer.Udp;

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
-using Ordo.Transfer.Machine;
+using Ordo.Transfer.Core;
 
 namespace Ordo.Transfer.Udp;
 

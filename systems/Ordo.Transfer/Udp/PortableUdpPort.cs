@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Ordo.Transfer.Machine;
+using Ordo.Transfer.Core;
 
 namespace Ordo.Transfer.Udp;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using Ordo.CommandLine;
-using Ordo.Workers.Machine.Arithmetic;
+using Ordo.Workers.Core.Arithmetic;
 using Ordo.Workers.Tcp;
 
 namespace Ordo.Workers.Commands;

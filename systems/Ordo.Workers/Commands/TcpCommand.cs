@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Net;
 using System.Net.Sockets;
 using Ordo.CommandLine;
-using Ordo.Workers.Machine.Framing;
+using Ordo.Workers.Core.Framing;
 using Ordo.Workers.Tcp;
 
 namespace Ordo.Workers.Commands;

@@ -1,5 +1,5 @@
 using Ordo.CommandLine;
-using Ordo.Workers.Machine.Broker;
+using Ordo.Workers.Core.Broker;
 using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Commands;

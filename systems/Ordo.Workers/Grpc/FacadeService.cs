@@ -1,8 +1,8 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Ordo.Workers.Core.Arithmetic;
+using Ordo.Workers.Core.Texts;
 using Ordo.Workers.Grpc.Facade;
-using Ordo.Workers.Machine.Arithmetic;
-using Ordo.Workers.Machine.Texts;
 
 namespace Ordo.Workers.Grpc;
 

@@ -1,5 +1,6 @@
 using System.Net;
-using Ordo.Hosting;
+using Ordo.CommandLine;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Workers.Grpc;
 

@@ -1,10 +1,10 @@
 using Grpc.Core;
 using Grpc.Net.Client;
 using Ordo.CommandLine;
-using Ordo.Hosting;
-using Ordo.Machine;
+using Ordo.Primitives;
+using Ordo.Systems.Hosting;
+using Ordo.Workers.Core.Lines;
 using Ordo.Workers.Grpc.Classic;
-using Ordo.Workers.Machine.Lines;
 
 namespace Ordo.Workers.Grpc;
 

@@ -1,6 +1,6 @@
 using Grpc.Core;
+using Ordo.Workers.Core.Texts;
 using Ordo.Workers.Grpc.Classic;
-using Ordo.Workers.Machine.Texts;
 
 namespace Ordo.Workers.Grpc;
 

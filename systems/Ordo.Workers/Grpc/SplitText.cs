@@ -1,5 +1,5 @@
 using Grpc.Core;
-using Ordo.Workers.Machine.Texts;
+using Ordo.Workers.Core.Texts;
 
 namespace Ordo.Workers.Grpc;
 

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
 using Ordo.CommandLine;
-using Ordo.Machine;
+using Ordo.Primitives;
 
 namespace Ordo.Workers.Tcp;
 

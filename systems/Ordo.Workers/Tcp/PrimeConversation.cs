@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Net.Sockets;
-using Ordo.Machine;
-using Ordo.Workers.Machine.Framing;
+using Ordo.Primitives;
+using Ordo.Workers.Core.Framing;
 
 namespace Ordo.Workers.Tcp;
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using Ordo.Workers.Machine.Framing;
+using Ordo.Workers.Core.Framing;
 
 namespace Ordo.Workers.Tcp;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Ordo.Workers.Machine.Framing;
+using Ordo.Workers.Core.Framing;
 
 namespace Ordo.Workers.Tcp;
 

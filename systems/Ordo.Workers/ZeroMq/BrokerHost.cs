@@ -1,6 +1,6 @@
 using Ordo.CommandLine;
-using Ordo.Machine;
-using Ordo.Workers.Machine.Broker;
+using Ordo.Primitives;
+using Ordo.Workers.Core.Broker;
 
 namespace Ordo.Workers.ZeroMq;
 

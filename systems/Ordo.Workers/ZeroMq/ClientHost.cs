@@ -1,5 +1,5 @@
-using Ordo.Machine;
-using Ordo.Workers.Machine.Broker;
+using Ordo.Primitives;
+using Ordo.Workers.Core.Broker;
 
 namespace Ordo.Workers.ZeroMq;
 

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using Ordo.Machine;
+using Ordo.Primitives;
 
 namespace Ordo.Workers.ZeroMq;
 

@@ -15,7 +15,7 @@ public sealed class DocsTests
             .GetFiles(Repository.Root, "*.md")
             .Select(page => Path.GetRelativePath(Repository.Root, page))
             .Order(StringComparer.Ordinal),
-        .. Repository.FilesBelow(["docs", "src", "systems", "tests"], "*.md"),
+        .. Repository.FilesBelow(["docs", "src", "systems", "tests", "tools"], "*.md"),
     ];
 
     private static IEnumerable<string> Commands =>

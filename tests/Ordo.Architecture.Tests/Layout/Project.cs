@@ -14,13 +14,14 @@ internal sealed record Project(
     IReadOnlyList<string> RuntimeDependencies
 )
 {
-    private static readonly string[] Areas = ["bench", "docs", "lab", "samples", "src", "systems", "tests"];
+    private static readonly string[] Areas = ["docs", "samples", "src", "systems", "tests", "tools"];
 
     /// <summary>All projects in the repository, ordered by path.</summary>
     public static IReadOnlyList<Project> All { get; } = [.. Repository.FilesBelow(Areas, "*.csproj").Select(Load)];
 
-    /// <summary>The reference systems.</summary>
-    public static IEnumerable<Project> Systems => All.Where(project => project.Area == "systems");
+    /// <summary>The reference systems, without the project that they share.</summary>
+    public static IEnumerable<Project> Systems =>
+        All.Where(project => project is { Area: "systems", Name: not "Ordo.Systems" });
 
     public string Name => System.IO.Path.GetFileNameWithoutExtension(Path);
 
@@ -54,6 +55,6 @@ internal sealed record Project(
 
     private static IEnumerable<string> Includes(XDocument file, string item) =>
         file.Descendants(item)
-            .Where(element => element.Attribute("PrivateAssets")?.Value != "all")
+            .Where(element => item == "ProjectReference" || element.Attribute("PrivateAssets")?.Value != "all")
             .Select(element => element.Attribute("Include")!.Value);
 }

@@ -6,58 +6,48 @@ namespace Ordo.Architecture.Tests.Layout;
 public sealed class ProjectReferenceTests
 {
     /// <summary>The projects that do no I/O and have no threads, no clock and no unseeded randomness.</summary>
-    private static readonly string[] Pure = ["Ordo.Machine", "Ordo.Ordering", "Ordo.State"];
+    private static readonly string[] Pure = ["Ordo.Primitives", "Ordo.Raft", "Ordo.StateMachine"];
 
     /// <summary>A whole member, without the event loop and the network that host it.</summary>
-    private static readonly string[] Core = [.. Pure, "Ordo.Storage", "Ordo.Node"];
+    private static readonly string[] Core = [.. Pure, "Ordo.Storage", "Ordo.Replication"];
 
     private static readonly Dictionary<string, string[]> Libraries = new()
     {
-        ["Ordo.Machine"] = [],
-        ["Ordo.Ordering"] = ["Ordo.Machine"],
-        ["Ordo.State"] = ["Ordo.Machine"],
-        ["Ordo.Storage"] = ["Ordo.Machine"],
-        ["Ordo.Node"] = [.. Pure, "Ordo.Storage"],
-        ["Ordo.Node.Hosting"] = Core,
-        ["Ordo.Simulation"] = Core,
-        ["Ordo.Carriers.Etcd"] = [.. Core, "Ordo.Node.Hosting"],
+        ["Ordo.Primitives"] = [],
+        ["Ordo.Raft"] = ["Ordo.Primitives"],
+        ["Ordo.StateMachine"] = ["Ordo.Primitives"],
+        ["Ordo.Storage"] = ["Ordo.Primitives"],
+        ["Ordo.Replication"] = [.. Pure, "Ordo.Storage"],
         ["Ordo.Protocol"] = [],
         ["Ordo.Client"] = ["Ordo.Protocol"],
-        ["Ordo.Server"] =
-        [
-            "Ordo.Machine",
-            "Ordo.State",
-            "Ordo.Node",
-            "Ordo.Node.Hosting",
-            "Ordo.Carriers.Etcd",
-            "Ordo.Protocol",
-            "Ordo.Client",
-        ],
-        ["Ordo.Testing"] = [.. Core, "Ordo.Node.Hosting", "Ordo.Client", "Ordo.Server"],
-        ["Ordo.CommandLine"] = ["Ordo.Machine"],
-        ["Ordo.Hosting"] = ["Ordo.Machine", "Ordo.CommandLine"],
-        ["Ordo.Systems"] = ["Ordo.CommandLine", "Ordo.Hosting", "Ordo.Client", "Ordo.Server"],
+        ["Ordo.Server"] = [.. Core, "Ordo.Protocol", "Ordo.Client"],
+        ["Ordo.Testing"] = [.. Core, "Ordo.Client", "Ordo.Server"],
+        ["Ordo.CommandLine"] = ["Ordo.Primitives"],
     };
 
     private static IEnumerable<string> AllowedReferences(Project project) =>
         project.Area switch
         {
-            "src" when project.Name == "Ordo" => [.. Libraries.Keys, .. Project.Systems.Select(system => system.Name)],
+            "src" when project.Name == "Ordo.Cli" =>
+            [
+                .. Libraries.Keys,
+                "Ordo.Systems",
+                .. Project.Systems.Select(system => system.Name),
+            ],
             "src" => Libraries.GetValueOrDefault(project.Name, []),
             "systems" =>
             [
-                "Ordo.Machine",
-                "Ordo.Ordering",
+                "Ordo.Primitives",
+                "Ordo.Raft",
                 "Ordo.Storage",
                 "Ordo.CommandLine",
-                "Ordo.Hosting",
                 "Ordo.Client",
                 "Ordo.Server",
                 "Ordo.Systems",
             ],
-            "lab" => [.. Core, "Ordo.Simulation"],
+            "tools" when project.Name is "Ordo.Simulation" or "Ordo.Lab" => [.. Core, "Ordo.Simulation"],
             "samples" or "docs" => ["Ordo.Client", "Ordo.Server"],
-            // Tests and benchmarks may use anything except another test project.
+            // Tests and the other tools may use anything except another test project.
             _ => Project
                 .All.Select(other => other.Name)
                 .Where(name => !name.EndsWith(".Tests", StringComparison.Ordinal)),
@@ -71,11 +61,11 @@ public sealed class ProjectReferenceTests
     }
 
     [Theory]
-    [InlineData("src/Ordo.State/Ordo.State.csproj", "Ordo.Ordering")]
+    [InlineData("src/Ordo.StateMachine/Ordo.StateMachine.csproj", "Ordo.Raft")]
     [InlineData("src/Ordo.Client/Ordo.Client.csproj", "Ordo.Server")]
-    [InlineData("src/Ordo.New/Ordo.New.csproj", "Ordo.Machine")]
-    [InlineData("src/Ordo/Ordo.csproj", "Ordo.Simulator")]
-    [InlineData("systems/Ordo.Chord/Ordo.Chord.csproj", "Ordo.Node")]
+    [InlineData("src/Ordo.New/Ordo.New.csproj", "Ordo.Primitives")]
+    [InlineData("src/Ordo.Cli/Ordo.Cli.csproj", "Ordo.Simulator")]
+    [InlineData("systems/Ordo.Chord/Ordo.Chord.csproj", "Ordo.Replication")]
     [InlineData("tests/Ordo.Server.Tests/Ordo.Server.Tests.csproj", "Ordo.Core.Tests")]
     public void A_forbidden_reference_is_found(string path, string reference)
     {
@@ -89,6 +79,18 @@ public sealed class ProjectReferenceTests
         var marked = Project.All.Where(project => project.IsPure).ToList();
         Assert.Equal(Pure, marked.Select(project => project.Name));
         Assert.Empty(marked.SelectMany(project => project.RuntimeDependencies));
+    }
+
+    [Fact]
+    public void Only_the_packages_that_users_need_are_published()
+    {
+        var published = Project.All.Where(project =>
+            XDocument.Load(Repository.PathOf(project.Path)).Descendants("IsPackable").Any(flag => flag.Value == "true")
+        );
+        Assert.Equal(
+            ["Ordo.Client", "Ordo.Protocol", "Ordo.Server", "Ordo.Testing"],
+            published.Select(project => project.Name)
+        );
     }
 
     /// <summary>The tests of a project that is missing from the solution would never run.</summary>

@@ -30,7 +30,7 @@ public sealed class PurityTests
     public void A_banned_member_of_an_allowed_type_is_found()
     {
         var references = new TypeReferences(
-            ["System.Runtime", "Ordo.Machine", "Spectre.Console"],
+            ["System.Runtime", "Ordo.Primitives", "Spectre.Console"],
             ["System.Guid", "System.Environment", "System.Threading.Channels.Channel", "System.Threadings"],
             [
                 "System.Guid.NewGuid",

@@ -8,8 +8,8 @@ namespace Ordo.Architecture.Tests.Purity;
 /// </summary>
 public sealed class SimulatorTests
 {
-    private const string Turn = "Ordo.Node.Member.Turn";
-    private const string EndTurn = "Ordo.Node.Member.EndTurn";
+    private const string Turn = "Ordo.Replication.Member.Turn";
+    private const string EndTurn = "Ordo.Replication.Member.EndTurn";
 
     private static readonly string[] RealThings =
     [
@@ -30,7 +30,7 @@ public sealed class SimulatorTests
     [Fact]
     public void A_member_itself_has_no_thread_no_socket_and_no_server()
     {
-        Assert.Empty(RealThingsIn(TypeReferences.OfProject("Ordo.Node")));
+        Assert.Empty(RealThingsIn(TypeReferences.OfProject("Ordo.Replication")));
     }
 
     [Fact]
@@ -46,20 +46,22 @@ public sealed class SimulatorTests
     {
         var references = new TypeReferences(
             [],
-            ["Ordo.Node.Member", "System.Net.Sockets.Socket"],
-            ["Ordo.Node.Member.get_Id"]
+            ["Ordo.Replication.Member", "System.Net.Sockets.Socket"],
+            ["Ordo.Replication.Member.get_Id"]
         );
         Assert.Equal(
             [
                 $"does not call {Turn}",
                 $"does not call {EndTurn}",
-                "does not build an Ordo.Node.Member",
+                "does not build an Ordo.Replication.Member",
                 "takes System.Net.Sockets.Socket",
             ],
             Violations(references)
         );
         Assert.Empty(
-            Violations(new TypeReferences([], ["Ordo.Node.Member"], ["Ordo.Node.Member..ctor", Turn, EndTurn]))
+            Violations(
+                new TypeReferences([], ["Ordo.Replication.Member"], ["Ordo.Replication.Member..ctor", Turn, EndTurn])
+            )
         );
     }
 
@@ -70,9 +72,13 @@ public sealed class SimulatorTests
             yield return $"does not call {half}";
         }
 
-        if (!references.Members.Any(member => member is "Ordo.Node.Member..ctor" or "Ordo.Node.Member.Create"))
+        if (
+            !references.Members.Any(member =>
+                member is "Ordo.Replication.Member..ctor" or "Ordo.Replication.Member.Create"
+            )
+        )
         {
-            yield return "does not build an Ordo.Node.Member";
+            yield return "does not build an Ordo.Replication.Member";
         }
 
         foreach (var type in RealThingsIn(references))

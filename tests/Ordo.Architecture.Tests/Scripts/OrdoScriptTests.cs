@@ -11,17 +11,17 @@ namespace Ordo.Architecture.Tests.Scripts;
 [Tier(TestTier.Integration)]
 public sealed class OrdoScriptTests : IDisposable
 {
-    private const string Source = "src/Ordo/Program.cs";
+    private const string Source = "src/Ordo.Cli/Program.cs";
 
     private const string Dotnet = """
         echo "$*" >> "$FAKE_LOG"
-        if grep -q broken src/Ordo/Program.cs; then
-          echo 'src/Ordo/Program.cs(1,1): error CS0001: it is broken'
+        if grep -q broken src/Ordo.Cli/Program.cs; then
+          echo 'src/Ordo.Cli/Program.cs(1,1): error CS0001: it is broken'
           exit 1
         fi
         while [[ $1 != -o ]]; do shift; done
         mkdir -p "$2"
-        cp src/Ordo/Program.cs "$2/ordo"
+        cp src/Ordo.Cli/Program.cs "$2/ordo"
         : > "$2/ordo.dll"
         chmod +x "$2/ordo"
         """;
@@ -38,7 +38,7 @@ public sealed class OrdoScriptTests : IDisposable
     {
         _sandbox.WriteProgram("bin/dotnet", Dotnet);
         _sandbox.Write(Source, Program);
-        _sandbox.Write("src/Ordo/Other.cs", "other");
+        _sandbox.Write("src/Ordo.Cli/Other.cs", "other");
         _sandbox.Write("Directory.Build.props", "<Project />");
         _sandbox.Environment["FAKE_LOG"] = _sandbox.PathOf("log");
         _sandbox.Environment["PATH"] = $"{_sandbox.PathOf("bin")}:{Environment.GetEnvironmentVariable("PATH")}";
@@ -143,20 +143,20 @@ public sealed class OrdoScriptTests : IDisposable
 
     private void Change(string change)
     {
-        var other = _sandbox.PathOf("src/Ordo/Other.cs");
+        var other = _sandbox.PathOf("src/Ordo.Cli/Other.cs");
         switch (change)
         {
             case "changed":
                 File.WriteAllText(other, "changed");
                 break;
             case "added":
-                _sandbox.Write("src/Ordo/New.cs", "new");
+                _sandbox.Write("src/Ordo.Cli/New.cs", "new");
                 break;
             case "deleted":
                 File.Delete(other);
                 break;
             case "renamed":
-                File.Move(other, _sandbox.PathOf("src/Ordo/Renamed.cs"));
+                File.Move(other, _sandbox.PathOf("src/Ordo.Cli/Renamed.cs"));
                 break;
             case "changed with an old time":
                 File.WriteAllText(other, "changed");
@@ -183,7 +183,7 @@ public sealed class OrdoScriptTests : IDisposable
     {
         for (; count > 0; count--)
         {
-            File.AppendAllText(_sandbox.PathOf("src/Ordo/Other.cs"), "more");
+            File.AppendAllText(_sandbox.PathOf("src/Ordo.Cli/Other.cs"), "more");
             Assert.Equal(0, (await _sandbox.Run()).ExitCode);
         }
     }

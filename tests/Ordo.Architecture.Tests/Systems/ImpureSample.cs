@@ -1,4 +1,4 @@
-namespace Ordo.Architecture.Tests.Systems.Impure.Machine;
+namespace Ordo.Architecture.Tests.Systems.Impure.Core;
 
 /// <summary>What a machine must not be, for the test of the rules.</summary>
 internal sealed class ImpureSample

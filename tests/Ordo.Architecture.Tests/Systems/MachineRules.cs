@@ -4,12 +4,12 @@ using Ordo.Architecture.Tests.Purity;
 namespace Ordo.Architecture.Tests.Systems;
 
 /// <summary>
-/// A system is one project, and its folder <c>Machine</c> is what the simulator runs: that part is held to the rules of
+/// A system is one project, and its folder <c>Core</c> is what the simulator runs: that part is held to the rules of
 /// a pure project, and knows nothing of the rest of its system.
 /// </summary>
 internal static class MachineRules
 {
-    private static readonly string[] PureRooms = ["Ordo.Machine", "Ordo.Ordering", "Ordo.Systems.Machine"];
+    private static readonly string[] PureRooms = ["Ordo.Primitives", "Ordo.Raft", "Ordo.Systems.Core"];
 
     /// <summary>
     /// What the types of the namespace <paramref name="machine"/>, and those below it, take that they must not.

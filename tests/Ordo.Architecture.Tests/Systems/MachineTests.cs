@@ -5,7 +5,7 @@ using Ordo.Architecture.Tests.Layout;
 namespace Ordo.Architecture.Tests.Systems;
 
 /// <summary>
-/// What stands in the folder <c>Machine</c> of a system is pure: only so does a simulator's seed tell what the product
+/// What stands in the folder <c>Core</c> of a system is pure: only so does a simulator's seed tell what the product
 /// does.
 /// </summary>
 public sealed partial class MachineTests
@@ -16,7 +16,7 @@ public sealed partial class MachineTests
         Assert.Empty(
             Project.Systems.SelectMany(system =>
                 MachineRules
-                    .Violations(BuiltAssembly.Of(system.Name), $"{system.Name}.Machine")
+                    .Violations(BuiltAssembly.Of(system.Name), $"{system.Name}.Core")
                     .Select(found => $"{system.Name}: {found}")
             )
         );
@@ -26,8 +26,8 @@ public sealed partial class MachineTests
     public void The_state_machines_that_systems_share_are_pure()
     {
         var assembly = BuiltAssembly.Of("Ordo.Systems");
-        Assert.Contains(assembly.GetTypes(), type => type.Namespace == "Ordo.Systems.Machine");
-        Assert.Empty(MachineRules.Violations(assembly, "Ordo.Systems.Machine"));
+        Assert.Contains(assembly.GetTypes(), type => type.Namespace == "Ordo.Systems.Core");
+        Assert.Empty(MachineRules.Violations(assembly, "Ordo.Systems.Core"));
     }
 
     [Fact]
@@ -40,9 +40,9 @@ public sealed partial class MachineTests
             where IsMachine(File.ReadAllText(Repository.PathOf(file)), system.Name) != inside.Contains(file)
             select file
         );
-        Assert.True(IsMachine("using System;\n\nnamespace Ordo.Jigsaw.Machine;\n", "Ordo.Jigsaw"));
-        Assert.True(IsMachine("namespace Ordo.Jigsaw.Machine.Pieces;\n", "Ordo.Jigsaw"));
-        Assert.False(IsMachine("namespace Ordo.Jigsaw.Machinery;\n", "Ordo.Jigsaw"));
+        Assert.True(IsMachine("using System;\n\nnamespace Ordo.Jigsaw.Core;\n", "Ordo.Jigsaw"));
+        Assert.True(IsMachine("namespace Ordo.Jigsaw.Core.Pieces;\n", "Ordo.Jigsaw"));
+        Assert.False(IsMachine("namespace Ordo.Jigsaw.Corner;\n", "Ordo.Jigsaw"));
         Assert.False(IsMachine("namespace Ordo.Jigsaw;\n", "Ordo.Jigsaw"));
     }
 
@@ -50,7 +50,7 @@ public sealed partial class MachineTests
     public void A_machine_that_takes_what_is_banned_is_found()
     {
         var found = MachineRules
-            .Violations(Assembly.GetExecutingAssembly(), "Ordo.Architecture.Tests.Systems.Impure.Machine")
+            .Violations(Assembly.GetExecutingAssembly(), "Ordo.Architecture.Tests.Systems.Impure.Core")
             .ToList();
         string[] expected =
         [
@@ -77,12 +77,12 @@ public sealed partial class MachineTests
     }
 
     private static IEnumerable<string> MachineFiles(Project system) =>
-        Repository.FilesBelow([$"{system.Folder}/Machine"], "*.cs");
+        Repository.FilesBelow([$"{system.Folder}/Core"], "*.cs");
 
     private static bool IsMachine(string source, string system)
     {
         var space = NamespaceLine().Match(source).Groups["name"].Value;
-        return space == $"{system}.Machine" || space.StartsWith($"{system}.Machine.", StringComparison.Ordinal);
+        return space == $"{system}.Core" || space.StartsWith($"{system}.Core.", StringComparison.Ordinal);
     }
 
     [GeneratedRegex(

@@ -55,7 +55,12 @@ public sealed class SystemTests
     {
         var start = new ProcessStartInfo(
             "dotnet",
-            ["msbuild", Repository.PathOf("src/Ordo/Ordo.csproj"), "-p:Systems=false", "-getItem:ProjectReference"]
+            [
+                "msbuild",
+                Repository.PathOf("src/Ordo.Cli/Ordo.Cli.csproj"),
+                "-p:Systems=false",
+                "-getItem:ProjectReference",
+            ]
         )
         {
             UseShellExecute = false,
@@ -83,7 +88,7 @@ public sealed class SystemTests
     {
         var field = BuiltAssembly
             .Of("ordo")
-            .GetType("Ordo.SystemVerbs", throwOnError: true)!
+            .GetType("Ordo.Cli.SystemVerbs", throwOnError: true)!
             .GetField("All", BindingFlags.Static | BindingFlags.NonPublic)!;
         return ((IEnumerable)field.GetValue(null)!)
             .Cast<ITuple>()

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Ordo.Chord.Machine.Registry;
+using Ordo.Chord.Core.Registry;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.Chord.Tests.Registry;
 

@@ -4,7 +4,7 @@ using Ordo.Chord.Links;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.Chord.V1;
 using Ordo.CommandLine;
-using Ordo.Hosting;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Chord.Tests.Client;
 

@@ -1,6 +1,6 @@
 using Ordo.Chord.Client;
+using Ordo.Chord.Core;
 using Ordo.Chord.Links;
-using Ordo.Chord.Machine;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.Chord.V1;
 using Ordo.Chord.Web;

@@ -1,4 +1,4 @@
-using Ordo.Chord.Machine;
+using Ordo.Chord.Core;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.Chord.Tests.Node;
 

@@ -1,6 +1,6 @@
 using Ordo.Chord.Node;
 using Ordo.Chord.Tests.Hosting;
-using Ordo.Hosting;
+using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.EndToEnd;
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Ordo.Hosting;
+using Ordo.CommandLine;
 
 namespace Ordo.Chord.Tests.EndToEnd;
 

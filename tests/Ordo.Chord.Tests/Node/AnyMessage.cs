@@ -1,9 +1,9 @@
 using System.Collections;
 using System.Globalization;
 using System.Reflection;
-using Ordo.Chord.Machine;
-using Ordo.Chord.Machine.Keys;
-using Ordo.Chord.Machine.Messages;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Keys;
+using Ordo.Chord.Core.Messages;
 
 namespace Ordo.Chord.Tests.Node;
 

@@ -1,6 +1,6 @@
 using Ordo.Chord.Classic;
-using Ordo.Chord.Machine;
-using Ordo.Chord.Machine.Messages;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Messages;
 using Ordo.Chord.RegistryRing;
 using Ordo.Chord.Tests.Client;
 

@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Ordo.Chord.Classic;
-using Ordo.Chord.Machine;
-using Ordo.Chord.Machine.Registry;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Registry;
 using Ordo.Chord.Node;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.CommandLine;

@@ -3,10 +3,10 @@ using System.Net.Sockets;
 using Google.Protobuf;
 using Grpc.Core;
 using Ordo.Chord.Classic;
-using Ordo.Chord.Faces;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Messages;
 using Ordo.Chord.Links;
-using Ordo.Chord.Machine;
-using Ordo.Chord.Machine.Messages;
+using Ordo.Chord.Services;
 using Ordo.CommandLine;
 using Wire = Ordo.Chord.V1;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Ordo.Chord.Classic;
-using Ordo.Chord.Machine;
+using Ordo.Chord.Core;
 using Ordo.Chord.Tests.Classic;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.Chord.Tests.Registry;

@@ -94,7 +94,7 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
             StatusCode.NotFound,
             (
                 await Assert.ThrowsAsync<RpcException>(() =>
-                    ring[0].Client.DescribeAsync(Chord.Machine.RingId.PowerOfTwo(3), Token)
+                    ring[0].Client.DescribeAsync(Chord.Core.RingId.PowerOfTwo(3), Token)
                 )
             ).StatusCode
         );

@@ -1,7 +1,7 @@
 using Google.Protobuf;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Messages;
 using Ordo.Chord.Links;
-using Ordo.Chord.Machine;
-using Ordo.Chord.Machine.Messages;
 using Wire = Ordo.Chord.V1;
 
 namespace Ordo.Chord.Tests.Node;

@@ -1,5 +1,5 @@
 using Grpc.Core;
-using Ordo.Chord.Machine;
+using Ordo.Chord.Core;
 using Ordo.Chord.Node;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.CommandLine;

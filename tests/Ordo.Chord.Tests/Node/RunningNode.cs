@@ -1,12 +1,11 @@
 using System.Collections.Concurrent;
 using Ordo.Chord.Classic;
 using Ordo.Chord.Client;
-using Ordo.Chord.Machine;
+using Ordo.Chord.Core;
 using Ordo.Chord.Node;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.Chord.Tests.Registry;
 using Ordo.CommandLine;
-using Ordo.Hosting;
 
 namespace Ordo.Chord.Tests.Node;
 

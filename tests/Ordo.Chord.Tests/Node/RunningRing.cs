@@ -1,5 +1,5 @@
+using Ordo.Chord.Core;
 using Ordo.Chord.Links;
-using Ordo.Chord.Machine;
 using Ordo.Chord.Node;
 using Ordo.CommandLine;
 

@@ -1,4 +1,4 @@
-using Ordo.Chord.Machine.Registry;
+using Ordo.Chord.Core.Registry;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.Chord.Tests.Node;
 using Ordo.CommandLine;

@@ -3,7 +3,7 @@ using Ordo.Chord.Classic;
 using Ordo.Chord.Links;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.CommandLine;
-using Ordo.Hosting;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Chord.Tests.Registry;
 

@@ -1,7 +1,7 @@
-using Ordo.Chord.Machine.Registry;
+using Ordo.Chord.Core.Registry;
 using Ordo.Chord.Registry;
 using Ordo.CommandLine;
-using Ordo.Machine;
+using Ordo.Primitives;
 using Ordo.Storage;
 
 namespace Ordo.Chord.Tests.Registry;

@@ -2,7 +2,6 @@ using Grpc.Core;
 using Ordo.Chord.Classic;
 using Ordo.Chord.Registry;
 using Ordo.CommandLine;
-using Ordo.Hosting;
 
 namespace Ordo.Chord.Tests.Registry;
 

@@ -1,10 +1,9 @@
 using Ordo.Chord.Classic;
-using Ordo.Chord.Machine.Registry;
+using Ordo.Chord.Core.Registry;
 using Ordo.Chord.Registry;
 using Ordo.Chord.Tests.Hosting;
 using Ordo.Chord.Tests.Node;
 using Ordo.CommandLine;
-using Ordo.Hosting;
 
 namespace Ordo.Chord.Tests.Registry;
 

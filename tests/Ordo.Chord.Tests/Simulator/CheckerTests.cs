@@ -1,9 +1,9 @@
-using Ordo.Chord.Machine;
-using Ordo.Chord.Machine.Keys;
-using Ordo.Chord.Machine.Messages;
+using Ordo.Chord.Core;
+using Ordo.Chord.Core.Keys;
+using Ordo.Chord.Core.Messages;
 using Ordo.Chord.Simulator;
-using Ordo.Chord.Tests.Machine.Rings;
-using Ordo.Machine;
+using Ordo.Chord.Tests.Core.Rings;
+using Ordo.Primitives;
 using Ordo.Simulation;
 
 namespace Ordo.Chord.Tests.Simulator;

@@ -1,4 +1,4 @@
-using Ordo.Chord.Machine;
+using Ordo.Chord.Core;
 using Ordo.Chord.Web;
 
 namespace Ordo.Chord.Tests.Web;

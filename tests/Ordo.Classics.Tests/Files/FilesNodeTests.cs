@@ -1,4 +1,4 @@
-using Ordo.Classics.Machine.Files;
+using Ordo.Classics.Core.Files;
 
 namespace Ordo.Classics.Tests.Files;
 

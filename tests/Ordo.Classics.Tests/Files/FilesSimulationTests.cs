@@ -1,4 +1,4 @@
-using Ordo.Classics.Machine.Files;
+using Ordo.Classics.Core.Files;
 using Ordo.Classics.Simulator;
 
 namespace Ordo.Classics.Tests.Files;

@@ -1,10 +1,10 @@
 using System.IO.Pipelines;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
+using Ordo.Classics.Core.Files;
 using Ordo.Classics.Files;
 using Ordo.Classics.Hosting;
-using Ordo.Classics.Machine.Files;
-using Ordo.Hosting;
+using Ordo.Systems.Hosting;
 
 namespace Ordo.Classics.Tests.Files;
 

@@ -1,5 +1,5 @@
+using Ordo.Classics.Core.Files;
 using Ordo.Classics.Files;
-using Ordo.Classics.Machine.Files;
 
 namespace Ordo.Classics.Tests.Files;
 

@@ -1,6 +1,6 @@
-using Ordo.Classics.Machine;
-using Ordo.Classics.Machine.Files;
-using Ordo.Machine;
+using Ordo.Classics.Core;
+using Ordo.Classics.Core.Files;
+using Ordo.Primitives;
 
 namespace Ordo.Classics.Tests.Files;
 

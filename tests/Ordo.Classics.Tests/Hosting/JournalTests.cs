@@ -1,5 +1,5 @@
 using Ordo.Classics.Hosting;
-using Ordo.Machine;
+using Ordo.Primitives;
 using Ordo.Storage;
 
 namespace Ordo.Classics.Tests.Hosting;

@@ -1,5 +1,5 @@
+using Ordo.Classics.Core.Primary;
 using Ordo.Classics.Hosting;
-using Ordo.Classics.Machine.Primary;
 using Ordo.Classics.Primary;
 using Ordo.CommandLine;
 

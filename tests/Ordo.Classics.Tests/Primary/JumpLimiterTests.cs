@@ -1,7 +1,7 @@
-using Ordo.Classics.Machine;
-using Ordo.Classics.Machine.Primary;
-using Ordo.Machine;
-using static Ordo.Classics.Machine.Primary.JumpLimiter;
+using Ordo.Classics.Core;
+using Ordo.Classics.Core.Primary;
+using Ordo.Primitives;
+using static Ordo.Classics.Core.Primary.JumpLimiter;
 
 namespace Ordo.Classics.Tests.Primary;
 

@@ -1,6 +1,6 @@
-using Ordo.Classics.Machine;
-using Ordo.Classics.Machine.Primary;
-using Ordo.Machine;
+using Ordo.Classics.Core;
+using Ordo.Classics.Core.Primary;
+using Ordo.Primitives;
 
 namespace Ordo.Classics.Tests.Primary;
 

@@ -1,5 +1,5 @@
-using Ordo.Classics.Machine;
-using Ordo.Classics.Machine.Primary;
+using Ordo.Classics.Core;
+using Ordo.Classics.Core.Primary;
 using Ordo.Classics.Simulator;
 
 namespace Ordo.Classics.Tests.Primary;

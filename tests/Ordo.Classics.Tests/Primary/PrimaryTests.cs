@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Ordo.Classics.Machine.Primary;
+using Ordo.Classics.Core.Primary;
 using Ordo.Classics.Primary;
 using static Ordo.Classics.Tests.Primary.PrimaryCluster;
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using Ordo.Classics.Raft;
 using Ordo.Classics.Raft.Wire;
-using Ordo.Machine;
+using Ordo.Primitives;
 
 namespace Ordo.Classics.Tests.Raft;
 

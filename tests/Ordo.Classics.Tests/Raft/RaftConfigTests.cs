@@ -1,6 +1,6 @@
 using Ordo.Classics.Raft;
 using Ordo.CommandLine;
-using Ordo.Machine;
+using Ordo.Primitives;
 
 namespace Ordo.Classics.Tests.Raft;
 

@@ -1,7 +1,7 @@
-using Ordo.Classics.Machine;
-using Ordo.Classics.Machine.Sequencer;
-using Ordo.Machine;
-using static Ordo.Classics.Machine.Sequencer.SequencerMessage;
+using Ordo.Classics.Core;
+using Ordo.Classics.Core.Sequencer;
+using Ordo.Primitives;
+using static Ordo.Classics.Core.Sequencer.SequencerMessage;
 
 namespace Ordo.Classics.Tests.Sequencer;
 

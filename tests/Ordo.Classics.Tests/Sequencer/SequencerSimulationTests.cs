@@ -1,5 +1,5 @@
-using Ordo.Classics.Machine;
-using Ordo.Classics.Machine.Sequencer;
+using Ordo.Classics.Core;
+using Ordo.Classics.Core.Sequencer;
 using Ordo.Classics.Simulator;
 
 namespace Ordo.Classics.Tests.Sequencer;

@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.RegularExpressions;
-using Ordo.Classics.Machine.Sequencer;
+using Ordo.Classics.Core.Sequencer;
 using Ordo.Classics.Sequencer;
 
 namespace Ordo.Classics.Tests.Sequencer;

@@ -44,7 +44,7 @@ internal static class EarlierBuild
             await TryRunAsync(
                 source.Path,
                 "dotnet",
-                ["build", "src/Ordo", "-c", "Release", "-o", making, "-v", "q", "-nologo", .. quickly]
+                ["build", "src/Ordo.Cli", "-c", "Release", "-o", making, "-v", "q", "-nologo", .. quickly]
             ),
             $"The commit {WithoutTopics} does not build."
         );

@@ -22,7 +22,7 @@ public sealed partial class LabPageTests(Chromium chromium, LabServer lab)
         get
         {
             using var tours = JsonDocument.Parse(
-                File.ReadAllBytes(Path.Combine(Repository.Root, "lab/Ordo.Lab/wwwroot/tours.json"))
+                File.ReadAllBytes(Path.Combine(Repository.Root, "tools/Ordo.Lab/wwwroot/tours.json"))
             );
             var broken = tours.RootElement.EnumerateArray().Where(tour => tour.TryGetProperty("defect", out _));
             return

@@ -55,7 +55,7 @@ public sealed class AccessTests
                 var needs = endpoint.Metadata.GetMetadata<Need>()?.Right;
                 Assert.True(
                     (await StatusAsync(http, method, path, Small) == HttpStatusCode.Forbidden)
-                        == (needs != State.Right.None),
+                        == (needs != StateMachine.Right.None),
                     $"{method} {path}"
                 );
             }

@@ -3,7 +3,7 @@ using System.Net;
 using Ordo.Client;
 using Ordo.Server.Access;
 using Ordo.Server.Tests.Hosting;
-using Ordo.State;
+using Ordo.StateMachine;
 using static Ordo.Server.Tests.Access.Users;
 
 namespace Ordo.Server.Tests.Access;

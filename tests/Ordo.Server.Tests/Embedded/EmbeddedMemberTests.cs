@@ -4,8 +4,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Ordo.Client;
-using Ordo.Node.Hosting;
 using Ordo.Server.Options;
+using Ordo.Server.Runtime;
 using Ordo.Server.Tests.Hosting;
 using Ordo.Storage;
 

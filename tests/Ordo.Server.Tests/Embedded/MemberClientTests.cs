@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using Ordo.Client;
-using Ordo.Node.Hosting;
 using Ordo.Server.Embedded;
-using Ordo.State;
+using Ordo.Server.Runtime;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Tests.Embedded;
 
@@ -184,7 +184,9 @@ public sealed class MemberClientTests : IAsyncDisposable
             )
         );
         Assert.Equal(new IdRange(5, 5), await kept.Outcome);
-        lost.SetResult(new CommandOutcome(default, new Node.Failure(Node.FailureKind.NotDone, "Stopping.")));
+        lost.SetResult(
+            new CommandOutcome(default, new Replication.Failure(Replication.FailureKind.NotDone, "Stopping."))
+        );
         await Assert.ThrowsAsync<OrdoNotDoneException>(() => gone.Outcome);
     }
 

@@ -1,7 +1,7 @@
-using Ordo.Node;
-using Ordo.Node.Hosting;
+using Ordo.Replication;
 using Ordo.Server.Embedded;
-using Ordo.State;
+using Ordo.Server.Runtime;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Tests.Embedded;
 

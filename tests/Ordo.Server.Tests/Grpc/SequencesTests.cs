@@ -3,7 +3,7 @@ using Grpc.Core;
 using Ordo.Protocol.V1;
 using Ordo.Server.Grpc;
 using Ordo.Server.Tests.Hosting;
-using Ordo.State;
+using Ordo.StateMachine;
 using SessionRequest = Ordo.Protocol.V1.SessionRequest;
 
 namespace Ordo.Server.Tests.Grpc;

@@ -5,9 +5,9 @@ using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Ordo.Node.Hosting.Tests;
 using Ordo.Protocol.V1;
 using Ordo.Server.Tests.Hosting;
+using Ordo.Server.Tests.Runtime;
 
 namespace Ordo.Server.Tests.Grpc;
 

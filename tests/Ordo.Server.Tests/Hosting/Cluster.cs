@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Ordo.Node.Hosting;
 using Ordo.Server.Options;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Hosting;
 

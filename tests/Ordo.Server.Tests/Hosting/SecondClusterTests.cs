@@ -4,13 +4,13 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging.Abstractions;
 using Ordo.Client;
-using Ordo.Machine;
-using Ordo.Node;
-using Ordo.Node.Hosting;
-using Ordo.Node.Wire;
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.Replication.Wire;
 using Ordo.Server.Options;
+using Ordo.Server.Runtime;
 using Ordo.Server.Tests.Embedded;
-using Ordo.State;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Tests.Hosting;
 

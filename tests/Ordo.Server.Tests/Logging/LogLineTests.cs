@@ -14,7 +14,7 @@ public sealed class LogLineTests
     {
         Assert.Equal(
             "2026-11-21T12:00:00.000Z info: Member 2 leads.\n",
-            Line("Ordo.Node.Hosting.MemberHost", "Member 2 leads.")
+            Line("Ordo.Server.Runtime.MemberHost", "Member 2 leads.")
         );
         Assert.Equal(
             "2026-11-21T12:00:00.000Z info: Microsoft.Kestrel[7] Bad request.\n",
@@ -27,7 +27,7 @@ public sealed class LogLineTests
     {
         Assert.EndsWith(
             ": \\u001b[31mred line two\n",
-            Line("Ordo.Node.Hosting.PeerLink", "\u001b[31mred\nline two"),
+            Line("Ordo.Server.Runtime.PeerLink", "\u001b[31mred\nline two"),
             StringComparison.Ordinal
         );
     }

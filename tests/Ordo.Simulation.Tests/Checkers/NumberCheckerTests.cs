@@ -1,4 +1,4 @@
-using Ordo.State;
+using Ordo.StateMachine;
 using static Ordo.Simulation.Tests.Checkers.Samples;
 
 namespace Ordo.Simulation.Tests.Checkers;

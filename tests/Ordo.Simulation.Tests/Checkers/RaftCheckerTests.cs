@@ -1,6 +1,5 @@
-using Ordo.Machine;
-using Ordo.Ordering;
-using Ordo.Ordering.Raft;
+using Ordo.Primitives;
+using Ordo.Raft;
 using static Ordo.Simulation.Tests.Checkers.Samples;
 
 namespace Ordo.Simulation.Tests.Checkers;

@@ -1,6 +1,6 @@
-using Ordo.Machine;
-using Ordo.Ordering;
-using Ordo.State;
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.StateMachine;
 
 namespace Ordo.Simulation.Tests.Checkers;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Ordo.State;
+using Ordo.StateMachine;
 using static Ordo.Simulation.Tests.Checkers.Samples;
 
 namespace Ordo.Simulation.Tests.Checkers;

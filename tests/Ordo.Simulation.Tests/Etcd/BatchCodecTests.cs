@@ -1,7 +1,7 @@
 using FsCheck;
 using FsCheck.Fluent;
 
-namespace Ordo.Carriers.Etcd.Tests;
+namespace Ordo.Server.Backends.Etcd.Tests;
 
 public sealed class BatchCodecTests
 {

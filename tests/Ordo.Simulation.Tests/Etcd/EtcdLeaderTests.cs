@@ -1,9 +1,9 @@
-using Ordo.Machine;
-using Ordo.Node;
-using Ordo.Ordering.Raft;
-using Ordo.State;
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.StateMachine;
 
-namespace Ordo.Carriers.Etcd.Tests;
+namespace Ordo.Server.Backends.Etcd.Tests;
 
 /// <summary>
 /// What the simulator's worlds do not bring about: copies of a member, and strangers below the prefix.

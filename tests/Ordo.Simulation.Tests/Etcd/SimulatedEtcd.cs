@@ -1,8 +1,8 @@
-using Ordo.Machine;
-using Ordo.Node;
+using Ordo.Primitives;
+using Ordo.Replication;
 using Ordo.Simulation;
 
-namespace Ordo.Carriers.Etcd.Tests;
+namespace Ordo.Server.Backends.Etcd.Tests;
 
 /// <summary>
 /// What an etcd does for the members of a simulated world: it keeps keys, and has no majority now and then.
@@ -152,7 +152,7 @@ internal sealed class SimulatedEtcd
             }
         }
 
-        public void Saved(Ordering.LogIndex index) => _leader.Saved(index);
+        public void Saved(Raft.LogIndex index) => _leader.Saved(index);
 
         /// <summary>What its snapshot ends with must stay, and must still be there.</summary>
         private Action Register()

@@ -1,7 +1,7 @@
-using Ordo.Machine;
+using Ordo.Primitives;
 using Ordo.Simulation;
 
-namespace Ordo.Carriers.Etcd.Tests;
+namespace Ordo.Server.Backends.Etcd.Tests;
 
 /// <summary>
 /// Members whose order comes from an etcd keep the promises that they keep by themselves: the same worlds, clients and

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Ordo.Machine;
-using Ordo.Ordering.Raft;
-using Ordo.State;
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.StateMachine;
 
 namespace Ordo.Simulation.Tests.Lab;
 
@@ -9,7 +9,7 @@ namespace Ordo.Simulation.Tests.Lab;
 public sealed class TourTests
 {
     private static readonly JsonDocument Tours = JsonDocument.Parse(
-        File.ReadAllBytes(Path.Combine(Repository.Root, "lab/Ordo.Lab/wwwroot/tours.json"))
+        File.ReadAllBytes(Path.Combine(Repository.Root, "tools/Ordo.Lab/wwwroot/tours.json"))
     );
 
     public static TheoryData<string> Names =>

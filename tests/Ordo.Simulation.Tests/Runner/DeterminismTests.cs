@@ -1,5 +1,5 @@
 using System.Text;
-using Ordo.Machine;
+using Ordo.Primitives;
 
 namespace Ordo.Simulation.Tests.Runner;
 

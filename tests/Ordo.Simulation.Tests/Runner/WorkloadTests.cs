@@ -1,6 +1,6 @@
 using System.Reflection;
-using Ordo.Machine;
-using Ordo.State;
+using Ordo.Primitives;
+using Ordo.StateMachine;
 
 namespace Ordo.Simulation.Tests.Runner;
 

@@ -1,6 +1,6 @@
 using System.Text;
-using Ordo.Machine;
-using Ordo.Transfer.Machine.Classic;
+using Ordo.Primitives;
+using Ordo.Transfer.Core.Classic;
 
 namespace Ordo.Transfer.Tests.Classic;
 

@@ -1,5 +1,5 @@
-using Ordo.Transfer.Machine;
-using Ordo.Transfer.Machine.Classic;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Classic;
 
 namespace Ordo.Transfer.Tests.Classic;
 

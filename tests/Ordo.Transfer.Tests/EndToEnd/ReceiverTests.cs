@@ -1,8 +1,8 @@
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
-using Ordo.Machine;
-using Ordo.Transfer.Machine.Classic;
+using Ordo.Primitives;
+using Ordo.Transfer.Core.Classic;
 using Ordo.Transfer.Storage;
 
 namespace Ordo.Transfer.Tests.EndToEnd;

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using Ordo.Machine;
-using Ordo.Transfer.Machine.Records;
+using Ordo.Primitives;
+using Ordo.Transfer.Core.Records;
 
 namespace Ordo.Transfer.Tests.Fast;
 

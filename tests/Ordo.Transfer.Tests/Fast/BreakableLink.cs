@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Ordo.Transfer.Machine.Wire;
+using Ordo.Transfer.Core.Wire;
 
 namespace Ordo.Transfer.Tests.Fast;
 

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
-using Ordo.Transfer.Machine;
-using Ordo.Transfer.Machine.Classic;
-using Ordo.Transfer.Machine.Records;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.Records;
 using Ordo.Transfer.Receiving;
 using Ordo.Transfer.Receiving.Fast;
 using Ordo.Transfer.Sending.Fast;

@@ -1,6 +1,6 @@
 using System.Net;
-using Ordo.Transfer.Machine;
-using Ordo.Transfer.Machine.Wire;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Wire;
 using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Tests.Fast;
@@ -36,10 +36,10 @@ internal sealed class Meddler : IDisposable
     /// <summary>A datagram of any kind that bears no seal.</summary>
     public static byte[] Datagram(DatagramKind kind, ulong session, params ReadOnlySpan<byte> body)
     {
-        var datagram = new byte[Machine.Wire.Datagram.HeadSize + body.Length];
+        var datagram = new byte[Core.Wire.Datagram.HeadSize + body.Length];
         new Datagram(kind, session, Number: 0).Write(datagram);
-        body.CopyTo(datagram.AsSpan(Machine.Wire.Datagram.HeadSize));
-        Machine.Wire.Datagram.Finish(datagram);
+        body.CopyTo(datagram.AsSpan(Core.Wire.Datagram.HeadSize));
+        Core.Wire.Datagram.Finish(datagram);
         return datagram;
     }
 
@@ -61,7 +61,7 @@ internal sealed class Meddler : IDisposable
             for (var i = 0; i < there; i++)
             {
                 var datagram = _front.Received(i, out _sender).ToArray();
-                if (Machine.Wire.Datagram.TryRead(datagram, out var head) && _says(head, datagram) is { } lie)
+                if (Core.Wire.Datagram.TryRead(datagram, out var head) && _says(head, datagram) is { } lie)
                 {
                     lie.CopyTo(_front.Take(lie.Length, _sender));
                 }

@@ -1,7 +1,7 @@
 using Ordo.CommandLine;
-using Ordo.Machine;
+using Ordo.Primitives;
+using Ordo.Transfer.Core.Wire;
 using Ordo.Transfer.Keys;
-using Ordo.Transfer.Machine.Wire;
 using Ordo.Transfer.Sending;
 
 namespace Ordo.Transfer.Tests.Fast;

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Ordo.Transfer.Machine.Records;
+using Ordo.Transfer.Core.Records;
 using Ordo.Transfer.Receiving.Fast;
 using Ordo.Transfer.Sending;
 using Ordo.Transfer.Sending.Fast;

@@ -1,5 +1,5 @@
 using System.Net;
-using Ordo.Transfer.Machine;
+using Ordo.Transfer.Core;
 using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Tests.Fast;

@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
-using Ordo.Machine;
-using Ordo.Transfer.Machine;
-using Ordo.Transfer.Machine.Classic;
-using Ordo.Transfer.Machine.Records;
-using Ordo.Transfer.Machine.Wire;
+using Ordo.Primitives;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Classic;
+using Ordo.Transfer.Core.Records;
+using Ordo.Transfer.Core.Wire;
 using Ordo.Transfer.Receiving;
 using Ordo.Transfer.Receiving.Fast;
 using Ordo.Transfer.Storage;

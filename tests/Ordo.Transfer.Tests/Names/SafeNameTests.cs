@@ -1,4 +1,4 @@
-using Ordo.Transfer.Machine.Names;
+using Ordo.Transfer.Core.Names;
 
 namespace Ordo.Transfer.Tests.Names;
 

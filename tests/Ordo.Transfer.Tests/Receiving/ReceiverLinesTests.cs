@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Ordo.Transfer.Machine;
-using Ordo.Transfer.Machine.Classic;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Classic;
 using Ordo.Transfer.Receiving;
 using Ordo.Transfer.Udp;
 

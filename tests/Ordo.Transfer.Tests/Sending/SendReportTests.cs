@@ -1,5 +1,5 @@
 using Ordo.CommandLine;
-using Ordo.Transfer.Machine.Records;
+using Ordo.Transfer.Core.Records;
 using Ordo.Transfer.Sending;
 using Ordo.Transfer.Sending.Fast;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Ordo.Transfer.Machine;
+using Ordo.Transfer.Core;
 using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Tests.Udp;

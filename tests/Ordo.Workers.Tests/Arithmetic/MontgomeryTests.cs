@@ -1,6 +1,6 @@
 using System.Numerics;
 using FsCheck.Fluent;
-using Ordo.Workers.Machine.Arithmetic;
+using Ordo.Workers.Core.Arithmetic;
 
 namespace Ordo.Workers.Tests.Arithmetic;
 

@@ -1,7 +1,7 @@
 using System.Numerics;
 using FsCheck;
 using FsCheck.Fluent;
-using Ordo.Workers.Machine.Arithmetic;
+using Ordo.Workers.Core.Arithmetic;
 
 namespace Ordo.Workers.Tests.Arithmetic;
 

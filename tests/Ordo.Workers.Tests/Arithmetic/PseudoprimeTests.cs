@@ -1,5 +1,5 @@
 using System.Numerics;
-using Ordo.Workers.Machine.Arithmetic;
+using Ordo.Workers.Core.Arithmetic;
 
 namespace Ordo.Workers.Tests.Arithmetic;
 

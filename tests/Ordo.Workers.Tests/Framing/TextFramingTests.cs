@@ -3,8 +3,8 @@ using System.Text;
 using System.Text.RegularExpressions;
 using FsCheck;
 using FsCheck.Fluent;
-using Ordo.Machine;
-using Ordo.Workers.Machine.Framing;
+using Ordo.Primitives;
+using Ordo.Workers.Core.Framing;
 
 namespace Ordo.Workers.Tests.Framing;
 

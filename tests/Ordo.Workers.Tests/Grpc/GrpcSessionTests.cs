@@ -1,7 +1,7 @@
 using System.Net;
 using Grpc.Core;
 using Ordo.CommandLine;
-using Ordo.Hosting;
+using Ordo.Systems.Hosting;
 using Ordo.Workers.Grpc;
 using Ordo.Workers.Grpc.Classic;
 using Ordo.Workers.Tests.EndToEnd;

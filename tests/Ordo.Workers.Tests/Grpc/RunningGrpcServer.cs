@@ -1,7 +1,6 @@
 using System.Net;
 using Grpc.Net.Client;
 using Ordo.CommandLine;
-using Ordo.Hosting;
 using Ordo.Workers.Grpc;
 using Ordo.Workers.Tests.EndToEnd;
 

@@ -2,9 +2,9 @@ using System.Globalization;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
+using Ordo.Workers.Core.Arithmetic;
 using Ordo.Workers.Grpc;
 using Ordo.Workers.Grpc.Classic;
-using Ordo.Workers.Machine.Arithmetic;
 
 namespace Ordo.Workers.Tests.Grpc;
 

@@ -1,4 +1,4 @@
-using Ordo.Workers.Machine.Lines;
+using Ordo.Workers.Core.Lines;
 
 namespace Ordo.Workers.Tests.Grpc;
 

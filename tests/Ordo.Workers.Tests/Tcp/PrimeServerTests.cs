@@ -1,7 +1,7 @@
 using System.Net.Sockets;
-using Ordo.Machine;
-using Ordo.Workers.Machine.Arithmetic;
-using Ordo.Workers.Machine.Framing;
+using Ordo.Primitives;
+using Ordo.Workers.Core.Arithmetic;
+using Ordo.Workers.Core.Framing;
 using Ordo.Workers.Tcp;
 
 namespace Ordo.Workers.Tests.Tcp;

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Ordo.Workers.Machine.Framing;
+using Ordo.Workers.Core.Framing;
 using Ordo.Workers.Tcp;
 
 namespace Ordo.Workers.Tests.Tcp;

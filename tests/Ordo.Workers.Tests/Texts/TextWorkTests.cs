@@ -1,7 +1,7 @@
 using System.Text;
 using FsCheck;
 using FsCheck.Fluent;
-using Ordo.Workers.Machine.Texts;
+using Ordo.Workers.Core.Texts;
 
 namespace Ordo.Workers.Tests.Texts;
 

@@ -1,4 +1,4 @@
-using Ordo.Workers.Machine.Broker;
+using Ordo.Workers.Core.Broker;
 
 namespace Ordo.Workers.Tests.ZeroMq;
 

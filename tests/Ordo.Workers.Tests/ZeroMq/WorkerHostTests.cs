@@ -1,5 +1,5 @@
 using System.Text;
-using Ordo.Workers.Machine.Broker;
+using Ordo.Workers.Core.Broker;
 using Ordo.Workers.ZeroMq;
 
 namespace Ordo.Workers.Tests.ZeroMq;

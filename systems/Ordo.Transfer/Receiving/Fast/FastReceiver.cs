@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
-using Ordo.Machine;
+using Ordo.Primitives;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Wire;
 using Ordo.Transfer.Keys;
-using Ordo.Transfer.Machine;
-using Ordo.Transfer.Machine.Wire;
 using Ordo.Transfer.Storage;
 using Ordo.Transfer.Udp;
 

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
-using Ordo.Machine;
+using Ordo.Primitives;
+using Ordo.Transfer.Core.Records;
+using Ordo.Transfer.Core.Stream;
+using Ordo.Transfer.Core.Wire;
 using Ordo.Transfer.Keys;
-using Ordo.Transfer.Machine.Records;
-using Ordo.Transfer.Machine.Stream;
-using Ordo.Transfer.Machine.Wire;
 using Ordo.Transfer.Storage;
 using Ordo.Transfer.Udp;
 

@@ -1,7 +1,7 @@
-using Ordo.Machine;
+using Ordo.Primitives;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Wire;
 using Ordo.Transfer.Keys;
-using Ordo.Transfer.Machine;
-using Ordo.Transfer.Machine.Wire;
 using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Receiving.Fast;
@@ -46,12 +46,12 @@ internal sealed class FastSessionStart
         new Accept(helloSize, Window).Write(body);
         using var seal = DatagramSeal.OfReceiver(Key, Sender, Receiver);
         var number = NextPacket();
-        var datagram = port.Take(Machine.Wire.Accept.BodyAt + body.Length + seal.Overhead, From);
+        var datagram = port.Take(Core.Wire.Accept.BodyAt + body.Length + seal.Overhead, From);
         new Datagram(DatagramKind.Accept, Id, number).Write(datagram);
         Receiver.Write(datagram[Datagram.HeadSize..]);
         Sender.Write(datagram[(Datagram.HeadSize + Nonce.Size)..]);
-        body.Written.CopyTo(datagram[Machine.Wire.Accept.BodyAt..]);
-        seal.Seal(datagram, Machine.Wire.Accept.BodyAt, number);
+        body.Written.CopyTo(datagram[Core.Wire.Accept.BodyAt..]);
+        seal.Seal(datagram, Core.Wire.Accept.BodyAt, number);
         Datagram.Finish(datagram);
     }
 }

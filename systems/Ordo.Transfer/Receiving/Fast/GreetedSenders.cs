@@ -1,6 +1,6 @@
-using Ordo.Machine;
-using Ordo.Transfer.Machine;
-using Ordo.Transfer.Machine.Wire;
+using Ordo.Primitives;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Wire;
 
 namespace Ordo.Transfer.Receiving.Fast;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using Ordo.Transfer.Machine.Names;
-using Ordo.Transfer.Machine.Records;
+using Ordo.Transfer.Core.Names;
+using Ordo.Transfer.Core.Records;
 using Ordo.Transfer.Storage;
 
 namespace Ordo.Transfer.Receiving.Fast;

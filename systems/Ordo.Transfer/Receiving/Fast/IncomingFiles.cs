@@ -1,6 +1,6 @@
-using Ordo.Machine;
-using Ordo.Transfer.Machine;
-using Ordo.Transfer.Machine.Records;
+using Ordo.Primitives;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Records;
 using Ordo.Transfer.Storage;
 using Ordo.Transfer.Udp;
 

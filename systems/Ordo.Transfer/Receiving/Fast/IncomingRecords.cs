@@ -1,4 +1,4 @@
-using Ordo.Transfer.Machine.Records;
+using Ordo.Transfer.Core.Records;
 
 namespace Ordo.Transfer.Receiving.Fast;
 

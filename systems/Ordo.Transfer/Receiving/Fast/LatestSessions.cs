@@ -1,4 +1,4 @@
-using Ordo.Transfer.Machine;
+using Ordo.Transfer.Core;
 
 namespace Ordo.Transfer.Receiving.Fast;
 

@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
 using Ordo.CommandLine;
-using Ordo.Machine;
-using Ordo.Transfer.Machine;
-using Ordo.Transfer.Machine.Records;
-using Ordo.Transfer.Machine.Stream;
-using Ordo.Transfer.Machine.Wire;
+using Ordo.Primitives;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Records;
+using Ordo.Transfer.Core.Stream;
+using Ordo.Transfer.Core.Wire;
 using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Sending.Fast;

@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using Ordo.CommandLine;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Core.Wire;
 using Ordo.Transfer.Keys;
-using Ordo.Transfer.Machine;
-using Ordo.Transfer.Machine.Wire;
 using Ordo.Transfer.Udp;
 
 namespace Ordo.Transfer.Sending.Fast;

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using Ordo.CommandLine;
-using Ordo.Transfer.Machine.Records;
+using Ordo.Transfer.Core.Records;
 
 namespace Ordo.Transfer.Sending.Fast;
 

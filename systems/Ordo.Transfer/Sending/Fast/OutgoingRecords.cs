@@ -1,5 +1,5 @@
-using Ordo.Machine;
-using Ordo.Transfer.Machine.Records;
+using Ordo.Primitives;
+using Ordo.Transfer.Core.Records;
 
 namespace Ordo.Transfer.Sending.Fast;
 

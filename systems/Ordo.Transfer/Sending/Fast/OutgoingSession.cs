@@ -1,5 +1,5 @@
+using Ordo.Transfer.Core.Wire;
 using Ordo.Transfer.Keys;
-using Ordo.Transfer.Machine.Wire;
 
 namespace Ordo.Transfer.Sending.Fast;
 

@@ -1,5 +1,5 @@
 using FsCheck.Fluent;
-using Ordo.Machine;
+using Ordo.Primitives;
 
 namespace Ordo.Storage.Tests;
 

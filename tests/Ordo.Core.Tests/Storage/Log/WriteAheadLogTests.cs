@@ -1,4 +1,4 @@
-using Ordo.Machine;
+using Ordo.Primitives;
 
 namespace Ordo.Storage.Tests;
 

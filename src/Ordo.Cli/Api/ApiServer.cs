@@ -1,0 +1,51 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Net;
+
+namespace Ordo.Cli.Api;
+
+/// <summary>The API port of one member.</summary>
+internal sealed record ApiServer(string Host, int Port, bool IsSecure = false)
+{
+    private const string Cleartext = "http://";
+    private const string Secure = "https://";
+
+    public DnsEndPoint EndPoint { get; } = new(Host, Port);
+
+    public string Url => $"{(IsSecure ? Secure : Cleartext)}{this}";
+
+    /// <summary>
+    /// Reads <c>host:port[,…]</c>; a part may also be a port of the host before it, or <c>http[s]://host:port/</c>.
+    /// </summary>
+    public static bool TryParseList(string text, [NotNullWhen(true)] out IReadOnlyList<ApiServer>? servers)
+    {
+        var found = new List<ApiServer>();
+        var (host, isSecure) = ("127.0.0.1", false);
+        servers = found;
+        foreach (var written in text.Split(',', StringSplitOptions.TrimEntries))
+        {
+            var scheme = Array.Find([Cleartext, Secure], scheme =>
+                written.StartsWith(scheme, StringComparison.OrdinalIgnoreCase)
+            );
+            var part = scheme is null ? written : written[scheme.Length..].TrimEnd('/');
+            var colon = part.LastIndexOf(':');
+            (host, isSecure) = colon < 0 ? (host, isSecure) : (part[..colon].Trim('[', ']'), scheme == Secure);
+            if (
+                Uri.CheckHostName(host) == UriHostNameType.Unknown
+                || !int.TryParse(part.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port)
+                || port is < 1 or > 65535
+            )
+            {
+                servers = null;
+                return false;
+            }
+
+            found.Add(new ApiServer(host, port, isSecure));
+        }
+
+        return true;
+    }
+
+    public override string ToString() =>
+        Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
+}

@@ -1,0 +1,59 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Ordo.Client;
+using Ordo.CommandLine;
+using Ordo.Shared;
+
+namespace Ordo.Cli.Api;
+
+/// <summary>
+/// What tells a cluster who calls: verbs take it from the environment, where no list of processes shows it.
+/// </summary>
+internal static class Credentials
+{
+    private const string TokenVariable = "ORDO_TOKEN";
+    private const string CertificateVariable = "ORDO_CERTIFICATE";
+    private const string KeyVariable = "ORDO_CERTIFICATE_KEY";
+
+    private static readonly Lazy<X509Certificate2?> Certificate = new(LoadCertificate);
+
+    public static string? Token => Environment.GetEnvironmentVariable(TokenVariable)?.Trim();
+
+    /// <exception cref="CommandException">There is no certificate with its key where the environment says.</exception>
+    public static X509Certificate2Collection? Certificates() => Certificate.Value is { } loaded ? [loaded] : null;
+
+    private static X509Certificate2? LoadCertificate()
+    {
+        if (Environment.GetEnvironmentVariable(CertificateVariable) is not { Length: > 0 } path)
+        {
+            return null;
+        }
+
+        try
+        {
+            var certificate = PemCertificate.Load(path, Environment.GetEnvironmentVariable(KeyVariable));
+
+            // Windows keeps the private key in a file until the certificate is disposed.
+            AppDomain.CurrentDomain.ProcessExit += (_, _) => certificate.Dispose();
+            return certificate;
+        }
+        catch (Exception failure)
+            when (failure is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
+        {
+            throw new CommandException(
+                $"{CertificateVariable} is '{path}'; it and {KeyVariable} must name a certificate in PEM and its key: {failure.Message}",
+                CommandException.Usage
+            );
+        }
+    }
+
+    /// <summary>The options of a client library that calls for a verb.</summary>
+    public static OrdoClientOptions Options(IEnumerable<string> endpoints) =>
+        new()
+        {
+            Endpoints = [.. endpoints],
+            Token = Token,
+            Certificate = Environment.GetEnvironmentVariable(CertificateVariable),
+            CertificateKey = Environment.GetEnvironmentVariable(KeyVariable),
+        };
+}

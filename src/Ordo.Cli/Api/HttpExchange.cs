@@ -1,0 +1,139 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Text;
+
+namespace Ordo.Cli.Api;
+
+/// <summary>What became of one request on one connection.</summary>
+internal readonly record struct ExchangeOutcome(ApiAnswer? Answer, bool WasSent, string Trouble);
+
+/// <summary>One request and its answer over a connection of their own, in HTTP/1.1.</summary>
+/// <remarks>
+/// A verb is a process that sends one request: from a cold start a bare blocking socket takes 12 ms of processor time,
+/// an awaited one 30 ms and <see cref="HttpClient"/> 50 ms, mostly to compile generic code. It also tells whether a
+/// failed request was sent.
+/// </remarks>
+internal static class HttpExchange
+{
+    // Several round trips around the world, with a lost packet.
+    private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(2);
+
+    /// <summary>The trouble with a server that no further attempt mends.</summary>
+    public const string Untrusted =
+        "has a certificate that this machine does not trust; SSL_CERT_FILE names a file of roots to trust";
+
+    private const string Late = "did not answer in time";
+
+    public static ExchangeOutcome Send(ApiServer server, ApiRequest request, TimeSpan timeout)
+    {
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        using var limit = new CancellationTokenSource(timeout < ConnectLimit ? timeout : ConnectLimit);
+
+        // Closing the socket ends the blocking call that is under way.
+        using var end = limit.Token.Register(static socket => ((Socket)socket!).Dispose(), socket);
+        var isConnected = false;
+        try
+        {
+            socket.Connect(server.EndPoint);
+            using var stream = Open(server, socket);
+            isConnected = true;
+            limit.CancelAfter(timeout);
+            stream.Write([.. Head(server, request), .. request.Body.Bytes.Span]);
+            return new ExchangeOutcome(HttpAnswer.Read(stream), WasSent: true, "");
+        }
+        catch (Exception failure)
+            when (failure is SocketException or IOException or ObjectDisposedException or AuthenticationException)
+        {
+            var trouble = limit.IsCancellationRequested ? Late : Describe(failure);
+            return new ExchangeOutcome(null, isConnected, trouble);
+        }
+    }
+
+    private static Stream Open(ApiServer server, Socket socket)
+    {
+        var bare = new NetworkStream(socket);
+        if (!server.IsSecure)
+        {
+            return bare;
+        }
+
+        var hasCertificate = false;
+        var secure = new SslStream(bare, leaveInnerStreamOpen: false, (_, _, _, errors) =>
+        {
+            hasCertificate = true;
+            return errors == SslPolicyErrors.None;
+        });
+        try
+        {
+            secure.AuthenticateAsClient(server.Host, Credentials.Certificates(), checkCertificateRevocation: false);
+        }
+        catch (AuthenticationException failure) when (!hasCertificate)
+        {
+            throw new NoTlsException(failure);
+        }
+
+        return secure;
+    }
+
+    /// <summary>
+    /// What keeps a server from taking a connection, in a few words behind its name; null when it takes one.
+    /// </summary>
+    public static string? TroubleToConnect(ApiServer server, TimeSpan timeout)
+    {
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        using var limit = new CancellationTokenSource(timeout);
+        using var end = limit.Token.Register(static socket => ((Socket)socket!).Dispose(), socket);
+        try
+        {
+            socket.Connect(server.EndPoint);
+            return null;
+        }
+        catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
+        {
+            return limit.IsCancellationRequested ? Late : Describe(failure);
+        }
+    }
+
+    private static byte[] Head(ApiServer server, ApiRequest request)
+    {
+        var text = new StringBuilder(256);
+        text.Append(request.Method).Append(' ').Append(request.Path).Append(" HTTP/1.1\r\n");
+        text.Append("Host: ").Append(server).Append("\r\nConnection: close\r\nAccept: application/json\r\n");
+        if (Credentials.Token is { Length: > 0 } token)
+        {
+            text.Append("Authorization: Bearer ").Append(token).Append("\r\n");
+        }
+
+        if (request.Key is not null)
+        {
+            text.Append("Idempotency-Key: ").Append(request.Key).Append("\r\n");
+        }
+
+        if (request.Body.Type is { Length: > 0 } type)
+        {
+            text.Append("Content-Type: ").Append(type).Append("\r\n");
+        }
+
+        if (request.Method is not "GET")
+        {
+            text.Append("Content-Length: ").Append(request.Body.Bytes.Length).Append("\r\n");
+        }
+
+        return Encoding.UTF8.GetBytes(text.Append("\r\n").ToString());
+    }
+
+    private sealed class NoTlsException(Exception cause) : IOException("The server speaks no TLS.", cause);
+
+    private static string Describe(Exception failure) =>
+        failure is AuthenticationException ? Untrusted
+        : failure is NoTlsException ? "speaks no TLS: name it with http://"
+        : (failure as SocketException ?? failure.InnerException as SocketException) switch
+        {
+            { SocketErrorCode: SocketError.ConnectionRefused } => "refused the connection",
+            { SocketErrorCode: SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain } =>
+                "is not known: no such host",
+            null => "sent no whole answer",
+            _ => "broke the connection",
+        };
+}

@@ -1,0 +1,114 @@
+using System.CommandLine;
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.FileProviders;
+using Ordo.Cli.Lab;
+using Ordo.CommandLine;
+using Ordo.Shared;
+
+namespace Ordo.Cli.Commands;
+
+/// <summary><c>ordo lab</c>: hands out the page in which a cluster runs to be looked at and broken.</summary>
+internal static class LabCommand
+{
+    private const int DefaultPort = 7480;
+
+    /// <summary>
+    /// The page asks no other host for anything, and runs no other script than its own and the members' WebAssembly.
+    /// </summary>
+    private const string Policy =
+        "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src 'self'; connect-src 'self'; style-src 'self'; img-src 'self' blob: data:; "
+        + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+    public static Verb Create()
+    {
+        var folder = new Argument<string?>("folder")
+        {
+            Arity = ArgumentArity.ZeroOrOne,
+            Description =
+                "Where lab.zip of the release was unpacked. Not needed beside the sources: the page is built from them.",
+            HelpName = "FOLDER",
+        };
+        var port = VerbOptions.Number(
+            "--port",
+            $"The port of the page on this machine; {DefaultPort} when it is not given.",
+            1,
+            HostAndPort.MaxPort
+        );
+        var verb = new Verb(
+            "lab",
+            "Serves a page in which a whole cluster runs in your browser: look at its messages, kill members, cut lines, go back in time.",
+            "ordo lab",
+            "ordo lab --port 8080",
+            "ordo lab ~/Downloads/lab"
+        )
+        {
+            folder,
+            port,
+        };
+        verb.SetAction(parsed => RunAsync(parsed.GetValue(folder), (int)(parsed.GetValue(port) ?? DefaultPort)));
+        return verb;
+    }
+
+    private static async Task<int> RunAsync(string? folder, int port)
+    {
+        using var stop = new StopSignals();
+        try
+        {
+            using var page = await LabPage.FindAsync(folder, stop.Token);
+            using var files = new PhysicalFileProvider(page.Folder);
+            await using var app = CreateServer(port);
+            app.Use(
+                async (context, next) =>
+                {
+                    await page.CompleteAsync(context.Request.Path, stop.Token);
+                    await next(context);
+                }
+            );
+            app.UseFileServer(
+                new FileServerOptions
+                {
+                    FileProvider = files,
+                    StaticFileOptions = { OnPrepareResponse = file => Head(file.Context.Response.Headers) },
+                }
+            );
+            await app.StartAsync(stop.Token);
+            Console.Out.WriteLine($"http://localhost:{port}/");
+            await Task.Delay(Timeout.Infinite, stop.Token);
+        }
+        catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
+        {
+            // Asked to end.
+        }
+
+        return 0;
+    }
+
+    /// <exception cref="PortException">The port cannot be listened on.</exception>
+    private static WebApplication CreateServer(int port)
+    {
+        var address = new IPEndPoint(IPAddress.Loopback, port);
+        if (LocalPorts.Check(address, $"port {port}") is { } portError)
+        {
+            throw portError;
+        }
+
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.Services.AddCors();
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(address));
+        var app = builder.Build();
+        new BrowserMiddleware().AddTo(app);
+        return app;
+    }
+
+    private static void Head(IHeaderDictionary headers)
+    {
+        headers.CacheControl = "no-cache"; // Another build has files of the same names.
+        headers.ContentSecurityPolicy = Policy;
+        headers.XContentTypeOptions = "nosniff";
+        headers["Referrer-Policy"] = "no-referrer";
+    }
+}

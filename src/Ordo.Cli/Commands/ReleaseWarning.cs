@@ -1,0 +1,37 @@
+using System.Text.RegularExpressions;
+using Ordo.CommandLine;
+using Ordo.StateMachine;
+
+namespace Ordo.Cli.Commands;
+
+/// <summary>Warns if a number that the operator stated is lower than what the cluster itself has issued.</summary>
+/// <remarks>
+/// That is harmless if the later numbers were never used. But it is also how an outdated list or a typing error looks,
+/// and then the numbers that were issued after the backup are issued again.
+/// </remarks>
+internal static partial class ReleaseWarning
+{
+    /// <summary>Compares a release that succeeded with the sequence as it is afterwards.</summary>
+    /// <param name="lastId">The last ID of the sequence.</param>
+    /// <param name="lastNumbers">The last printed number of each period. Empty for a sequence without a format.</param>
+    public static void WriteIfTooLow(ReleaseCommand release, long lastId, long step, IEnumerable<string?> lastNumbers)
+    {
+        var tooLow = release.Numbers.Except(lastNumbers).Where(number => !HasIdZero().IsMatch(number!)).ToList();
+        if (release.Above > 0 && release.Above <= lastId - step)
+        {
+            tooLow.Add($"{release.Above}");
+        }
+
+        foreach (var number in tooLow)
+        {
+            ErrorLine.Tell(
+                $"Warning: '{release.Name}' is already past {number}, so your records may be outdated. "
+                    + "Check them before the next request, and state a higher number if one is in use."
+            );
+        }
+    }
+
+    /// <summary>A number with the ID 0 states that its period has issued nothing.</summary>
+    [GeneratedRegex(@"(^|\D)0+(\D|$)")]
+    private static partial Regex HasIdZero();
+}

@@ -1,0 +1,322 @@
+using System.CommandLine;
+using Ordo.CommandLine;
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.Server.Options;
+using Ordo.Server.Runtime;
+using Ordo.StateMachine;
+using Ordo.Storage;
+
+namespace Ordo.Cli.Commands;
+
+/// <summary>
+/// <c>ordo restore</c> and <c>ordo cluster recover</c>: a new cluster from a backup, or from what one member has left.
+/// </summary>
+internal static class RestoreCommand
+{
+    public static Verb Create()
+    {
+        var file = new Argument<string>("file") { Description = "What 'ordo backup' has written.", HelpName = "FILE" };
+        return Create(
+            new Verb(
+                "restore",
+                "Makes a new cluster from a backup. Its sequences give no ids before you say from where on.",
+                "ordo restore ordo.backup --data ordo-restored",
+                "ordo restore ordo.backup --data ordo-restored --above invoices=1236 --advance 10000",
+                "ordo restore ordo.backup --data ordo-restored --drop-user former-admin",
+                "ordo restore ordo.backup --config ordo.json --member 1 --data /var/lib/ordo"
+            ),
+            file,
+            path =>
+            {
+                using var backup = File.OpenRead(path);
+                return BackupFile.Read(backup);
+            }
+        );
+    }
+
+    /// <summary>For a cluster that has lost its majority for good.</summary>
+    public static Verb CreateRecover()
+    {
+        var directory = new Argument<string>("directory")
+        {
+            Description =
+                "The data of the member that is left, which is stopped. It stays, with a note that it was opened.",
+            HelpName = "DIR",
+        };
+        return Create(
+            new Verb(
+                "recover",
+                "Makes a new cluster from the data of one member, when a majority is lost for good.",
+                "ordo cluster recover ordo-data/member-2 --data ordo-recovered"
+            ),
+            directory,
+            MemberDirectory.Recover
+        );
+    }
+
+    private static Verb Create(Verb verb, Argument<string> source, Func<string, (Guid, OrdoState)> read)
+    {
+        var data = new Option<string>("--data")
+        {
+            Description =
+                "An empty directory: for the whole cluster, which 'ordo up' then runs, or with --config for "
+                + "its first member.",
+            HelpName = "DIR",
+            Required = true,
+        };
+        var members = VerbOptions.Number(
+            "--members",
+            "How many members the new cluster gets; 3 when it is not given.",
+            1,
+            9
+        );
+        var basePort = VerbOptions.Number(
+            "--base-port",
+            "Member i listens from this port + 10·i on; 7400 when it is not given.",
+            1,
+            65_000
+        );
+        var config = new Option<string?>("--config")
+        {
+            Description = "The ordo.json of members that 'ordo serve' runs on machines of their own.",
+            HelpName = "FILE",
+        };
+        var member = VerbOptions.Number(
+            "--member",
+            "With --config: who begins; the first one when it is not given. The others start with empty directories.",
+            1,
+            ClusterFile.MaxMembers
+        );
+        var releases = new ReleaseOptions();
+        verb.Add(source);
+        Array.ForEach<Option>([data, members, basePort, config, member], verb.Add);
+        releases.AddTo(verb);
+        var users = new RestoreUserOptions();
+        users.AddTo(verb);
+        verb.SetAction(parsed =>
+        {
+            var path = parsed.GetValue(config);
+            if (
+                path is null
+                    ? parsed.GetValue(member) is not null
+                    : parsed.GetValue(members) is not null || parsed.GetValue(basePort) is not null
+            )
+            {
+                throw new CommandException(
+                    path is null
+                        ? "--member goes with --config."
+                        : "--config says how many members there are, and their ports: leave --members and --base-port out.",
+                    CommandException.Usage
+                );
+            }
+
+            var said = releases.Of(parsed);
+            Restore(() => read(parsed.GetRequiredValue(source)), TargetOf, said, users.Parse(parsed));
+
+            Target TargetOf() =>
+                path is null
+                    ? Target.ForUp(
+                        parsed.GetRequiredValue(data),
+                        (int)(parsed.GetValue(members) ?? 3),
+                        (int)(parsed.GetValue(basePort) ?? ClusterFile.DefaultBasePort)
+                    )
+                    : Target.ForServe(parsed.GetRequiredValue(data), path, (int?)parsed.GetValue(member));
+        });
+        return verb;
+    }
+
+    private static void Restore(
+        Func<(Guid Cluster, OrdoState State)> read,
+        Func<Target> to,
+        IReadOnlyList<ReleaseCommand> releases,
+        RestoreUserOptions.UserChanges users
+    )
+    {
+        try
+        {
+            var target = to();
+            target.RefuseUnlessEmpty();
+            IReadOnlyList<string> unknownUsers = [];
+            HashSet<string> missingNames = [];
+            var (from, state, roster) = target.Write(() =>
+            {
+                var (cluster, backup) = read();
+                var now = DateTimeOffset.UtcNow;
+                unknownUsers = users.ApplyTo(backup, now);
+                missingNames.UnionWith(
+                    releases.Select(release => release.Name).Where(name => !backup.Sequences.TryGet(name, out _))
+                );
+                var others = target.Cluster.Members.Select(member => member.Id).Where(id => id != target.Member);
+                var first = new MemberId(target.Member);
+                return (
+                    cluster,
+                    backup,
+                    RestoredCluster.Begin(backup, first, others, target.IsSecure, releases, now, target.Carried)
+                );
+            });
+            var taken = DateTimeOffset.FromUnixTimeMilliseconds(state.TimeMs);
+            Console.Out.WriteLine(
+                $"restored cluster {from} as of {taken:yyyy-MM-dd HH:mm:ss} UTC as the new cluster {roster.Cluster}"
+            );
+            Console.Out.WriteLine($"run it: {target.Advice}");
+            foreach (var release in releases)
+            {
+                var exists = state.Sequences.TryGet(release.Name, out var sequence);
+                Console.Out.WriteLine(ReleaseOptions.Describe(release, !missingNames.Contains(release.Name), exists));
+                if (exists)
+                {
+                    var periods = state.Registers.Describe(release.Name)?.Periods ?? [];
+                    ReleaseWarning.WriteIfTooLow(
+                        release,
+                        sequence.Last,
+                        sequence.Step,
+                        periods.Select(period => period.LastText)
+                    );
+                }
+            }
+
+            foreach (var name in unknownUsers)
+            {
+                Console.Out.WriteLine(
+                    $"The backup has no user '{name}', so check the spelling. Certificates from before this "
+                        + "restore will not identify a new user with that name."
+                );
+            }
+
+            RestoreReport.Write(Console.Out, state, users.NewAdminToken);
+        }
+        catch (Exception failure)
+            when (failure
+                    is IOException
+                        or UnauthorizedAccessException
+                        or InvalidDataException
+                        or StateCorruptException
+                        or MemberInvariantException
+                        or StorageException
+                        or ConfigurationException
+            )
+        {
+            throw new CommandException($"Nothing was restored: {failure.Message}");
+        }
+    }
+
+    /// <summary>Where the new cluster begins.</summary>
+    /// <param name="Data">The target directory. It must be empty or contain an interrupted restore.</param>
+    /// <param name="Own">The directory of the member that begins.</param>
+    /// <param name="IsSecure">Whether its members have certificates for each other.</param>
+    /// <param name="Carried">
+    /// The name of a cluster that an etcd orders for, which may be empty; null for others.
+    /// </param>
+    /// <param name="Path">The <c>ordo.json</c> that is to be written; null for one that is there.</param>
+    private sealed record Target(
+        string Data,
+        ClusterFile Cluster,
+        int Member,
+        string Own,
+        bool IsSecure,
+        string? Carried,
+        string? Path,
+        string Advice
+    )
+    {
+        public static Target ForUp(string data, int members, int basePort)
+        {
+            var cluster = ClusterFile.Create(members, basePort);
+            var path = System.IO.Path.Combine(System.IO.Path.GetFullPath(data), ClusterFile.FileName);
+            return new Target(
+                data,
+                cluster,
+                cluster.Members[0].Id,
+                ClusterFile.DataDirectory(path, cluster.Members[0]),
+                IsSecure: false,
+                Carried: null,
+                path,
+                $"ordo up --data {data}"
+            );
+        }
+
+        public static Target ForServe(string data, string config, int? member)
+        {
+            var cluster = ClusterFile.Load(config);
+            var first = member ?? cluster.Members[0].Id;
+            var options = ServerConfiguration.Read(config, [new("member", $"{first}")]).ToOptions();
+            return new Target(
+                data,
+                cluster,
+                first,
+                System.IO.Path.GetFullPath(data),
+                options.Tls.Authority.Length > 0,
+                options.Order == "etcd" ? options.ClusterName : null,
+                Path: null,
+                $"ordo serve --config {config} --member {first} --data {data}; then the others, each with an "
+                    + "empty directory and without --bootstrap"
+            );
+        }
+
+        public void RefuseUnlessEmpty()
+        {
+            // A newly formatted ext4 volume contains lost+found and nothing else.
+            if (!Directory.Exists(Data) || ContainsOnly(Data, "lost+found", StorageLock.FileName))
+            {
+                return;
+            }
+
+            // An interrupted restore can be repeated. The member's own directory is checked once it is locked.
+            var canRepeat = Path is null
+                ? PendingRestore.ExistsIn(Own)
+                : Directory.Exists(Own)
+                    && (PendingRestore.ExistsIn(Own) || !File.Exists(Path))
+                    && Directory
+                        .EnumerateDirectories(Data)
+                        .Select(System.IO.Path.GetFileName)
+                        .All(name => name == "lost+found" || name == System.IO.Path.GetFileName(Own));
+            if (!canRepeat)
+            {
+                throw new CommandException($"'{Data}' is in use. Give --data an empty directory.");
+            }
+        }
+
+        /// <summary>Writes the new cluster.</summary>
+        /// <param name="prepare">
+        /// Reads the source and prepares the state. This can take long, so the directory is marked before it runs. If
+        /// it fails, the directory is left as it was.
+        /// </param>
+        public (Guid From, OrdoState State, Roster Roster) Write(
+            Func<(Guid From, OrdoState State, Roster Roster)> prepare
+        )
+        {
+            var created = new[] { Own, System.IO.Path.GetFullPath(Data) }
+                .Distinct()
+                .Where(path => !Directory.Exists(path))
+                .ToList();
+            using var restore = PendingRestore.Begin(PosixDisk.CreateDirectory(Own), Own);
+            try
+            {
+                var prepared = prepare();
+                restore.Write(new MemberId(Member), prepared.Roster, prepared.State, prepared.From);
+                if (Path is not null)
+                {
+                    Cluster.Save(Path);
+                    new PosixDisk(Data).FlushDirectory();
+                }
+
+                restore.Complete();
+                return prepared;
+            }
+            catch
+            {
+                if (restore.TryCancel())
+                {
+                    restore.Dispose();
+                    created.ForEach(Directory.Delete);
+                }
+
+                throw;
+            }
+        }
+
+        private static bool ContainsOnly(string directory, params string[] names) =>
+            new DirectoryInfo(directory).EnumerateFileSystemInfos().All(entry => names.Contains(entry.Name));
+    }
+}

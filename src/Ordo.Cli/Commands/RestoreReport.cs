@@ -1,0 +1,110 @@
+using Ordo.StateMachine;
+
+namespace Ordo.Cli.Commands;
+
+/// <summary>Tells the operator what a restore may have undone, and what is left to do.</summary>
+internal static class RestoreReport
+{
+    private const int MaxFencesListed = 50;
+
+    /// <param name="output">Where to write.</param>
+    /// <param name="state">The state with which the new cluster starts.</param>
+    /// <param name="newAdminToken">The token of the admin that replaced all users, or null.</param>
+    public static void Write(TextWriter output, OrdoState state, string? newAdminToken)
+    {
+        output.WriteLine();
+        output.WriteLine(
+            """
+            The restore has undone every change that was made after the backup. Repeat those that still matter:
+              users that were added or revoked, replaced tokens, and changed permissions
+              sequences and topics that were created, removed or reconfigured, including format changes
+              numbers that were voided or archived, and periods that were closed or reopened
+              published and skipped messages, checkpoints, and consumer offsets
+            Idempotency keys that were first used after the backup are unknown, so a retry gets a new number.
+            Restart applications that use the client library, because this is a new cluster with a new ID.
+            """
+        );
+        output.WriteLine();
+        WriteUsers(output, state.Access.Users, newAdminToken);
+        WriteFences(output, state);
+    }
+
+    private static void WriteUsers(TextWriter output, IReadOnlyList<AccessUser> users, string? newAdminToken)
+    {
+        if (newAdminToken is not null)
+        {
+            output.WriteLine(
+                $"All users were dropped. The token of the new user '{RestoreUserOptions.NewAdmin}' is shown only once:"
+            );
+            output.WriteLine($"  {newAdminToken}");
+            output.WriteLine("Certificates from before this restore identify no user. Issue new ones.");
+            return;
+        }
+
+        output.WriteLine(
+            "Revocations after the backup are forgotten. If you create such a user again, its old certificates "
+                + "work, unless you restored with --drop-user NAME or --drop-all-users."
+        );
+        if (users.Count == 0)
+        {
+            output.WriteLine("The backup has no users, so the cluster is open to everyone unless access:admin is set.");
+            return;
+        }
+
+        output.WriteLine("These users are restored with their old tokens, even if they were revoked after the backup:");
+        foreach (var user in users)
+        {
+            var permissions = user.Rules.Select(rule => $"{rule.Right.ToString().ToLowerInvariant()} '{rule.Prefix}'");
+            output.WriteLine($"  {user.Name}: {string.Join(", ", permissions)}");
+        }
+
+        output.WriteLine(
+            "To drop users before the cluster starts, restore into an empty directory again with --drop-user "
+                + "NAME or --drop-all-users."
+        );
+    }
+
+    private static void WriteFences(TextWriter output, OrdoState state)
+    {
+        var fences = state.Sequences.ListFences();
+        if (fences.Count == 0)
+        {
+            return;
+        }
+
+        output.WriteLine();
+        output.WriteLine("These are fenced, and issue no numbers until you release them:");
+        foreach (var fence in fences.Take(MaxFencesListed))
+        {
+            var note = fence.State == FenceState.Inherited ? " (already fenced in the backup)" : "";
+            output.WriteLine($"  {Describe(fence, state)}{note}");
+        }
+
+        if (fences.Count > MaxFencesListed)
+        {
+            output.WriteLine($"  and {fences.Count - MaxFencesListed} more");
+        }
+
+        output.WriteLine(
+            "State the last number in use with 'ordo seq release --above NAME=NUMBER'. See 'ordo seq release "
+                + "--help' for the other options."
+        );
+    }
+
+    private static string Describe(Fence fence, OrdoState state)
+    {
+        if (fence.Name.Length == 0)
+        {
+            return "every sequence name that the backup does not know";
+        }
+
+        if (state.Registers.Describe(fence.Name) is not { } register)
+        {
+            return state.Sequences.TryGet(fence.Name, out _) ? fence.Name : $"{fence.Name} (removed)";
+        }
+
+        return fence.Period is { } period
+            ? $"{fence.Name}: period {register.Rule.NameOf(period)}"
+            : $"{fence.Name}: every period that the backup does not know";
+    }
+}

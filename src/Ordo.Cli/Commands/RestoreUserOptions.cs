@@ -1,0 +1,116 @@
+using System.CommandLine;
+using System.Security.Cryptography;
+using System.Text;
+using Ordo.CommandLine;
+using Ordo.Replication;
+using Ordo.StateMachine;
+
+namespace Ordo.Cli.Commands;
+
+/// <summary><c>--drop-user</c> and <c>--drop-all-users</c>: which users of a backup must not return.</summary>
+internal sealed class RestoreUserOptions
+{
+    /// <summary>The user that replaces all others. A cluster without any user would be open to everyone.</summary>
+    public const string NewAdmin = "restore-admin";
+
+    /// <summary>The admin while an earlier <see cref="NewAdmin"/> is replaced. It has no token.</summary>
+    private const string InterimAdmin = "restore-interim-admin";
+
+    private const int TokenLength = 40;
+
+    private readonly Option<string[]> _drop = new("--drop-user")
+    {
+        Description = "Do not restore this user, for example because it was revoked after the backup. Can be repeated.",
+        HelpName = "NAME",
+        AllowMultipleArgumentsPerToken = false,
+    };
+
+    private readonly Option<bool> _dropAll = new("--drop-all-users")
+    {
+        Description = $"Do not restore any user. Creates the admin '{NewAdmin}' instead, and prints its token.",
+    };
+
+    public void AddTo(Verb verb)
+    {
+        verb.Add(_drop);
+        verb.Add(_dropAll);
+    }
+
+    /// <exception cref="CommandException">The options contradict each other, or a name is invalid.</exception>
+    public UserChanges Parse(ParseResult parsed)
+    {
+        var names = (parsed.GetValue(_drop) ?? []).Distinct().ToList();
+        var dropAll = parsed.GetValue(_dropAll);
+        if (dropAll && names.Count > 0)
+        {
+            throw new CommandException("Give --drop-user or --drop-all-users, not both.", CommandException.Usage);
+        }
+
+        if (names.Select(name => SequenceName.Check(name, of: "user")).FirstOrDefault(e => e is not null) is { } error)
+        {
+            throw new CommandException(error, CommandException.Usage);
+        }
+
+        return new UserChanges(
+            names,
+            dropAll ? RandomNumberGenerator.GetHexString(TokenLength, lowercase: true) : null
+        );
+    }
+
+    /// <param name="Dropped">The users that were named.</param>
+    /// <param name="NewAdminToken">The token of the admin that replaces all users. Null if users are kept.</param>
+    internal sealed record UserChanges(IReadOnlyList<string> Dropped, string? NewAdminToken)
+    {
+        /// <summary>Makes these changes to the state of a backup.</summary>
+        /// <remarks>
+        /// A user that was created after the backup is not in it, but its certificates still exist. They must not
+        /// identify a later user with the same name.
+        /// </remarks>
+        /// <returns>The dropped names that the backup does not know.</returns>
+        public IReadOnlyList<string> ApplyTo(OrdoState backup, DateTimeOffset now)
+        {
+            var users = backup.Access.Users;
+            if (NewAdminToken is not null)
+            {
+                backup.RevokeCertificates(name: null, now.ToUnixTimeMilliseconds());
+                RestoredCluster.ChangeUsers(backup, ReplaceAll(users, NewAdminToken), now);
+                return [];
+            }
+
+            var unknown = Dropped.Except(users.Select(user => user.Name)).ToList();
+            unknown.ForEach(name => backup.RevokeCertificates(name, now.ToUnixTimeMilliseconds()));
+            RestoredCluster.ChangeUsers(backup, Dropped.Except(unknown).Select(Drop), now);
+            return unknown;
+        }
+
+        /// <summary>Returns the commands that replace all users with the new admin.</summary>
+        private static List<SetAccessCommand> ReplaceAll(IReadOnlyList<AccessUser> users, string token)
+        {
+            // An admin must exist at every step, so one is dropped only after the new one was added. The others go
+            // first, which frees capacity.
+            var digest = SHA256.HashData(Encoding.UTF8.GetBytes(token));
+            var lastAdmin = users.FirstOrDefault(user => user.IsAdmin)?.Name;
+            var commands = users.Select(user => user.Name).Where(name => name != lastAdmin).Select(Drop).ToList();
+            if (lastAdmin == NewAdmin)
+            {
+                // The user from an earlier restore is dropped, too. An update would leave its certificates valid.
+                commands.Add(AddAdmin(InterimAdmin, digest: default));
+                commands.Add(Drop(NewAdmin));
+                lastAdmin = InterimAdmin;
+            }
+
+            commands.Add(AddAdmin(NewAdmin, digest));
+            if (lastAdmin is not null)
+            {
+                commands.Add(Drop(lastAdmin));
+            }
+
+            return commands;
+        }
+
+        private static SetAccessCommand AddAdmin(string name, ReadOnlyMemory<byte> digest) =>
+            new(name, digest, [new AccessRule(Right.Admin, "")]);
+
+        private static SetAccessCommand Drop(string name) => new(name, Digest: default, Rules: []);
+    }
+}

@@ -1,0 +1,139 @@
+using System.CommandLine;
+using Microsoft.Extensions.Logging;
+using Ordo.Cli.Local;
+using Ordo.CommandLine;
+using Ordo.Server;
+using Ordo.Server.Metrics;
+using Ordo.Server.Options;
+
+namespace Ordo.Cli.Commands;
+
+/// <summary><c>ordo up</c>: a whole cluster on this machine, until it is asked to stop.</summary>
+internal static class UpCommand
+{
+    private const int MaxMembers = 9; // Their ports are ten apart, and a local cluster of more shows nothing new.
+
+    public static Verb Create()
+    {
+        var members = VerbOptions.Number(
+            "--members",
+            "How many members a new cluster gets; 3 when it is not given.",
+            1,
+            MaxMembers
+        );
+        var voters = VerbOptions.Number(
+            "--voters",
+            "How many of them vote; the others are learners, which have everything and slow nobody down.",
+            1,
+            MaxMembers
+        );
+        var data = new Option<string>("--data")
+        {
+            Description = "Where the data is; what is there goes on where it was.",
+            HelpName = "DIR",
+            DefaultValueFactory = _ => "./ordo-data",
+        };
+        var basePort = VerbOptions.Number(
+            "--base-port",
+            "Member i listens from this port + 10·i on; 7400 when it is not given.",
+            1,
+            65_000
+        );
+        var order = new Option<string?>("--order")
+        {
+            Description = "Who orders in a new cluster: members (the default), or etcd.",
+            HelpName = "WHO",
+        };
+        var etcd = new Option<string?>("--etcd")
+        {
+            Description = "The etcd that orders in a new cluster.",
+            HelpName = "HOST:PORT,...",
+        };
+        order.AcceptOnlyFromAmong("members", "etcd");
+        var processes = new Option<bool>("--processes") { Description = "Run each member in a process of its own." };
+        var restart = new Option<bool>("--restart") { Description = "Start a member again when it ends by itself." };
+        var json = VerbOptions.Json();
+        var verb = new Verb(
+            "up",
+            "Runs a whole cluster on this machine.",
+            "ordo up",
+            "ordo up --members 5 --data /tmp/five --base-port 8400",
+            "ordo up --processes --restart",
+            "ordo up --members 5 --voters 3",
+            "ordo up --order etcd --etcd 127.0.0.1:2379"
+        )
+        {
+            members,
+            voters,
+            data,
+            basePort,
+            order,
+            etcd,
+            processes,
+            restart,
+            json,
+        };
+        verb.SetAction(async parsed =>
+        {
+            if ((parsed.GetValue(order) == "etcd") != (parsed.GetValue(etcd) is not null))
+            {
+                throw new CommandException(
+                    "--order etcd and --etcd HOST:PORT belong together.",
+                    CommandException.Usage
+                );
+            }
+
+            if (
+                parsed.GetValue(etcd) is { } servers
+                && !(servers.Trim(',', ' ').Length > 0 && Settings.EtcdServers.IsAllowed(servers))
+            )
+            {
+                throw new CommandException(
+                    $"--etcd is '{servers}'; allowed: {Settings.EtcdServers.Allowed}.",
+                    CommandException.Usage
+                );
+            }
+
+            using var folder = ClusterFolder.Open(
+                parsed.GetRequiredValue(data),
+                (int?)parsed.GetValue(members),
+                (int?)parsed.GetValue(basePort),
+                (int?)parsed.GetValue(voters),
+                parsed.GetValue(etcd)
+            );
+            var directory = Path.GetDirectoryName(folder.ConfigPath)!;
+            IUpReport report = parsed.GetValue(json) ? new JsonUpReport(directory) : new TextUpReport(directory);
+            await RunAsync(folder, new SteadyReport(report), parsed.GetValue(processes), parsed.GetValue(restart));
+        });
+        return verb;
+    }
+
+    private static async Task RunAsync(ClusterFolder folder, IUpReport report, bool processes, bool restart)
+    {
+        using var stop = new StopSignals(() =>
+            ErrorLine.Tell($"stopping; the data stays in {Path.GetDirectoryName(folder.ConfigPath)}")
+        );
+        var command = folder.MemberCommand();
+        using var loggers = ServerLogging.Create(LogLevel.Warning);
+        await using var traces = processes ? null : TraceExport.Start(OptionsOf(folder, folder.Cluster.Members[0]));
+        Func<MemberEntry, Task<IMemberRun>> start = processes
+            ? member => Task.FromResult<IMemberRun>(MemberProcess.Start(command, member))
+            : member => MemberInProcess.StartAsync(OptionsOf(folder, member), loggers);
+        var watch = new StartWatch(folder.Cluster.Members, MemberReadiness.WaitAsync, report);
+        await new LocalCluster(folder.Cluster.Members, start, command, report, watch, restart).RunAsync(stop.Token);
+    }
+
+    private static OrdoMemberOptions OptionsOf(ClusterFolder folder, MemberEntry member)
+    {
+        try
+        {
+            var options = ServerConfiguration.Read(folder.ConfigPath, [new("member", $"{member.Id}")]).ToOptions();
+            options.Bootstrap |= folder.Bootstraps;
+            return options;
+        }
+        catch (ConfigurationException failure)
+        {
+            throw new CommandException(failure.Message);
+        }
+    }
+}

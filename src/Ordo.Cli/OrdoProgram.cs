@@ -1,0 +1,135 @@
+using System.CommandLine;
+using System.CommandLine.Completions;
+using System.CommandLine.Help;
+using System.CommandLine.Invocation;
+using System.CommandLine.Parsing;
+using System.Net.Sockets;
+using Ordo.Cli.Commands;
+using Ordo.Client;
+using Ordo.CommandLine;
+
+namespace Ordo.Cli;
+
+/// <summary>From arguments to an exit code: 0 for success, 1 for a failure, 2 for a call that makes no sense.</summary>
+/// <remarks>
+/// Results are on standard output; everything else, such as the one line of a failure, is on standard error.
+/// </remarks>
+internal static class OrdoProgram
+{
+    /// <summary>
+    /// The verbs in the order of the help text. Only the one that is called is built, or all to list them.
+    /// </summary>
+    private static readonly (string Name, Func<Verb> Create)[] Verbs =
+    [
+        ("up", UpCommand.Create),
+        ("serve", ServeCommand.Create),
+        ("next", NextVerb.Create),
+        ("client", ClientCommand.Create),
+        ("seq", SeqCommand.Create),
+        ("topic", TopicCommand.Create),
+        ("cluster", ClusterCommand.Create),
+        ("access", AccessCommand.Create),
+        ("certs", CertsCommand.Create),
+        ("backup", BackupCommand.Create),
+        ("restore", RestoreCommand.Create),
+        ("wal", WalCommand.Create),
+        ("bench", BenchCommand.Create),
+        ("demo", DemoCommand.Create),
+        ("lab", LabCommand.Create),
+        .. SystemVerbs.All,
+        ("completion", CompletionCommand.Create),
+    ];
+
+    /// <summary>Runs the verb that the arguments name: one of these, or of those that another program adds.</summary>
+    public static int Run(string[] args, params (string Name, Func<Verb> Create)[] more)
+    {
+        StandardOutput.Install();
+        var parsed = Root(args, [.. Verbs, .. more])
+            .Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
+        if (parsed.Action is null or ParseErrorAction)
+        {
+            return Fail(UsageLine(parsed), CommandException.Usage);
+        }
+
+        WarnAboutEnvironment(args);
+        try
+        {
+            // Verbs that run for long handle signals themselves; the others end by the signal.
+            return parsed.Invoke(
+                new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null }
+            );
+        }
+        catch (CommandException failure)
+        {
+            return Fail(failure.Message, failure.ExitCode);
+        }
+        catch (OutputClosedException)
+        {
+            return CommandException.Failed;
+        }
+        catch (Exception failure)
+            when (failure is IOException or UnauthorizedAccessException or SocketException or OrdoException)
+        {
+            return Fail(failure.Message, CommandException.Failed);
+        }
+    }
+
+    private static void WarnAboutEnvironment(string[] args)
+    {
+        // The parent of a child process has warned already, and shell completion must stay silent.
+        if (args is not [var command, ..] || command.StartsWith('[') || args.Contains(ParentPipe.Word))
+        {
+            return;
+        }
+
+        var variables = Environment.GetEnvironmentVariables().Keys.Cast<string>();
+        foreach (var warning in EnvironmentCheck.Warnings(variables, runsMembers: command is "serve" or "up"))
+        {
+            ErrorLine.Tell(warning);
+        }
+    }
+
+    private static RootCommand Root(string[] args, (string Name, Func<Verb> Create)[] verbs)
+    {
+        var root = new RootCommand("Ordo puts the same things in the same order on every server.");
+        root.Directives.Clear();
+        root.Directives.Add(new SuggestDirective());
+        var isVerb = args.Length > 0 && Array.Exists(verbs, verb => verb.Name == args[0]);
+        foreach (var (name, create) in verbs)
+        {
+            if (!isVerb || args[0] == name)
+            {
+                root.Add(create());
+            }
+        }
+
+        var help = root.Options.OfType<HelpOption>().Single();
+        help.Action = new HelpWithExamples((HelpAction)help.Action!);
+        return root;
+    }
+
+    /// <summary>Turns what is wrong with a call into one line that says what to do.</summary>
+    private static string UsageLine(ParseResult parsed)
+    {
+        var path = PathOf(parsed.CommandResult);
+        var error = parsed.Errors.Count > 0 ? parsed.Errors[0].Message : "Required command was not provided.";
+        if (parsed.CommandResult.Command is { Action: null, Subcommands.Count: > 0 })
+        {
+            error =
+                parsed.UnmatchedTokens.Count > 0
+                    ? $"there is no '{path} {parsed.UnmatchedTokens[0]}'"
+                    : "a verb is missing";
+        }
+
+        return $"{error.ReplaceLineEndings(" ").TrimEnd('.')}; see '{path} --help'.";
+    }
+
+    private static string PathOf(CommandResult verb) =>
+        verb.Parent is CommandResult parent ? $"{PathOf(parent)} {verb.Command.Name}" : verb.Command.Name;
+
+    private static int Fail(string line, int exitCode)
+    {
+        ErrorLine.Tell(line);
+        return exitCode;
+    }
+}

@@ -1,0 +1,1 @@
+return Ordo.Cli.OrdoProgram.Run(args);

@@ -1,4 +1,0 @@
-namespace Ordo.Node.Hosting;
-
-/// <summary>A member cannot start with its directory. The message is one line and says what to do.</summary>
-public sealed class MemberStartException(string message, Exception cause) : Exception(message, cause);

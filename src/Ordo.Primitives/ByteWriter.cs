@@ -1,0 +1,96 @@
+using System;
+using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
+using System.Text;
+
+namespace Ordo.Primitives;
+
+/// <summary>A growing buffer that commands, snapshots and frames are written with.</summary>
+/// <remarks>Numbers of 4 and 8 bytes are little-endian. <see cref="ByteReader"/> reads all of it again.</remarks>
+public sealed class ByteWriter(int capacity = 256)
+{
+    private byte[] _bytes = new byte[capacity];
+
+    public int Length { get; private set; }
+
+    // What is written, valid until the next write.
+    public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, Length);
+    public ReadOnlyMemory<byte> WrittenMemory => _bytes.AsMemory(0, Length);
+
+    /// <summary>What is written, open to corrections: a length or checksum that is known only at the end.</summary>
+    public Span<byte> Patch(int at, int count) => _bytes.AsSpan(0, Length).Slice(at, count);
+
+    /// <summary>Forgets what is written and keeps the buffer.</summary>
+    public void Clear() => Length = 0;
+
+    /// <summary>
+    /// Makes room for <paramref name="count"/> bytes and hands them out to be filled; they count as written.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public Span<byte> Take(int count)
+    {
+        if (_bytes.Length - Length < count)
+        {
+            Grow(count);
+        }
+
+        var span = _bytes.AsSpan(Length, count);
+        Length += count;
+        return span;
+    }
+
+    public void Byte(byte value) => Take(1)[0] = value;
+
+    public void Bool(bool value) => Byte(value ? (byte)1 : (byte)0);
+
+    public void UInt32(uint value) => BinaryPrimitives.WriteUInt32LittleEndian(Take(4), value);
+
+    public void UInt64(ulong value) => BinaryPrimitives.WriteUInt64LittleEndian(Take(8), value);
+
+    /// <summary>Writes an unsigned number in 1 to 10 bytes (LEB128): small numbers are short.</summary>
+    public void Var(ulong value)
+    {
+        if (value < 0x80)
+        {
+            Byte((byte)value);
+            return;
+        }
+
+        const int longest = 10;
+        var bytes = Take(longest);
+        var count = 0;
+        for (; value >= 0x80; value >>= 7)
+        {
+            bytes[count++] = (byte)(value | 0x80);
+        }
+
+        bytes[count++] = (byte)value;
+        Length -= longest - count;
+    }
+
+    /// <summary>Writes a signed number in 1 to 10 bytes (zigzag, then LEB128).</summary>
+    public void Signed(long value) => Var((ulong)((value << 1) ^ (value >> 63)));
+
+    /// <summary>Writes bytes without their length.</summary>
+    public void Raw(ReadOnlySpan<byte> bytes) => bytes.CopyTo(Take(bytes.Length));
+
+    /// <summary>Writes a length and then the bytes.</summary>
+    public void Blob(ReadOnlySpan<byte> bytes)
+    {
+        Var((ulong)bytes.Length);
+        Raw(bytes);
+    }
+
+    /// <summary>Writes a length and then the text in UTF-8.</summary>
+    public void Text(string text)
+    {
+        var count = Encoding.UTF8.GetByteCount(text);
+        Var((ulong)count);
+        Encoding.UTF8.GetBytes(text, Take(count));
+    }
+
+    public byte[] ToArray() => Written.ToArray();
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private void Grow(int count) => Array.Resize(ref _bytes, Math.Max(_bytes.Length * 2, Length + count));
+}

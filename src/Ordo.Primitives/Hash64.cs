@@ -1,0 +1,63 @@
+using System;
+using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics.X86;
+
+namespace Ordo.Primitives;
+
+/// <summary>
+/// A fast 64-bit hash of bytes that is the same everywhere, to find flipped bits and differing states.
+/// </summary>
+/// <remarks>It is no protection against somebody who forges them.</remarks>
+public static class Hash64
+{
+    private const ulong First = 0xA0761D6478BD642F;
+    private const ulong Second = 0xE7037ED1A0B428DB;
+
+    /// <summary>The hash of <paramref name="bytes"/>, continued from <paramref name="seed"/>.</summary>
+    public static ulong Of(ReadOnlySpan<byte> bytes, ulong seed = 0)
+    {
+        var hash = seed ^ First;
+        var rest = bytes;
+        while (rest.Length >= 8)
+        {
+            hash = Fold(hash ^ BinaryPrimitives.ReadUInt64LittleEndian(rest), Second);
+            rest = rest[8..];
+        }
+
+        hash = Fold(hash ^ ReadTail(bytes, rest.Length), First);
+        return Fold(hash ^ (ulong)bytes.Length, Second);
+    }
+
+    /// <summary>Reads the last 0 to 7 bytes as a little-endian number.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static ulong ReadTail(ReadOnlySpan<byte> bytes, int count)
+    {
+        if (count > 0 && bytes.Length >= 8)
+        {
+            return BinaryPrimitives.ReadUInt64LittleEndian(bytes[^8..]) >> (8 * (8 - count));
+        }
+
+        ulong tail = 0;
+        for (var i = 0; i < count; i++)
+        {
+            tail |= (ulong)bytes[i] << (8 * i);
+        }
+
+        return tail;
+    }
+
+    /// <summary>Combines the two halves of the 128-bit product.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static ulong Fold(ulong a, ulong b)
+    {
+        if (Bmi2.X64.IsSupported)
+        {
+            // Math.BigMul returns the low half through memory on x64, which delays every following step.
+            return Bmi2.X64.MultiplyNoFlags(a, b) ^ (a * b);
+        }
+
+        var high = Math.BigMul(a, b, out var low);
+        return high ^ low;
+    }
+}

@@ -1,0 +1,36 @@
+using System;
+using System.Globalization;
+
+namespace Ordo.Primitives;
+
+/// <summary>
+/// A point on a monotonic clock in microseconds. Only differences mean something; no machine reads a clock by itself.
+/// </summary>
+public readonly record struct Instant(long Microseconds)
+{
+    /// <summary>Before every other instant: "never happened".</summary>
+    public static Instant Never => new(long.MinValue / 4);
+
+    /// <summary>After every other instant: "no timer set".</summary>
+    public static Instant Forever => new(long.MaxValue / 4);
+
+    public static Instant operator +(Instant at, TimeSpan span) =>
+        new(at.Microseconds + (span.Ticks / TimeSpan.TicksPerMicrosecond));
+
+    public static TimeSpan operator -(Instant later, Instant earlier) =>
+        new((later.Microseconds - earlier.Microseconds) * TimeSpan.TicksPerMicrosecond);
+
+    public static bool operator <(Instant left, Instant right) => left.Microseconds < right.Microseconds;
+
+    public static bool operator >(Instant left, Instant right) => left.Microseconds > right.Microseconds;
+
+    public static bool operator <=(Instant left, Instant right) => left.Microseconds <= right.Microseconds;
+
+    public static bool operator >=(Instant left, Instant right) => left.Microseconds >= right.Microseconds;
+
+    public static Instant Min(Instant a, Instant b) => a <= b ? a : b;
+
+    public static Instant Max(Instant a, Instant b) => a >= b ? a : b;
+
+    public override string ToString() => (Microseconds / 1000.0).ToString("0.###", CultureInfo.InvariantCulture) + "ms";
+}

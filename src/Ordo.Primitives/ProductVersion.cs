@@ -1,0 +1,15 @@
+using System.Reflection;
+
+namespace Ordo.Primitives;
+
+/// <summary>Which Ordo this is.</summary>
+public static class ProductVersion
+{
+    /// <summary>
+    /// What <c>ordo --version</c> prints: the version of <c>Directory.Build.props</c>, a plus sign, and the commit.
+    /// </summary>
+    public static string Text { get; } =
+        typeof(ProductVersion)
+            .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!
+            .InformationalVersion;
+}

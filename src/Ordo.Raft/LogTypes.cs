@@ -1,0 +1,74 @@
+using System;
+using System.Globalization;
+
+namespace Ordo.Raft;
+
+/// <summary>A term of leadership: at most one leader each. 0 before the first election.</summary>
+public readonly record struct Term(long Value) : IComparable<Term>
+{
+    public static bool operator <(Term left, Term right) => left.Value < right.Value;
+
+    public static bool operator >(Term left, Term right) => left.Value > right.Value;
+
+    public static bool operator <=(Term left, Term right) => left.Value <= right.Value;
+
+    public static bool operator >=(Term left, Term right) => left.Value >= right.Value;
+
+    public Term Next() => new(Value + 1);
+
+    public int CompareTo(Term other) => Value.CompareTo(other.Value);
+
+    public override string ToString() => Value.ToString(CultureInfo.InvariantCulture);
+}
+
+/// <summary>The place of an entry in the log: 1 for the first; 0 is "before the first".</summary>
+public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
+{
+    public static LogIndex operator +(LogIndex index, long count) => new(index.Value + count);
+
+    public static LogIndex operator -(LogIndex index, long count) => new(index.Value - count);
+
+    public static long operator -(LogIndex left, LogIndex right) => left.Value - right.Value;
+
+    public static bool operator <(LogIndex left, LogIndex right) => left.Value < right.Value;
+
+    public static bool operator >(LogIndex left, LogIndex right) => left.Value > right.Value;
+
+    public static bool operator <=(LogIndex left, LogIndex right) => left.Value <= right.Value;
+
+    public static bool operator >=(LogIndex left, LogIndex right) => left.Value >= right.Value;
+
+    public static LogIndex Min(LogIndex a, LogIndex b) => a <= b ? a : b;
+
+    public static LogIndex Max(LogIndex a, LogIndex b) => a >= b ? a : b;
+
+    public int CompareTo(LogIndex other) => Value.CompareTo(other.Value);
+
+    public override string ToString() => Value.ToString(CultureInfo.InvariantCulture);
+}
+
+/// <summary>What an entry holds.</summary>
+public enum EntryKind : byte
+{
+    /// <summary>A client command, opaque to the order.</summary>
+    Command = 0,
+
+    /// <summary>
+    /// The empty entry that opens a leader's term, so that the entries of earlier terms can be committed (Raft §8).
+    /// </summary>
+    NoOp = 1,
+
+    /// <summary>
+    /// Says who takes part from here on: a <see cref="Membership"/>, and behind it what the driver wrote.
+    /// </summary>
+    Members = 2,
+}
+
+/// <summary>One entry of the log.</summary>
+public readonly record struct Entry(LogIndex Index, Term Term, EntryKind Kind, ReadOnlyMemory<byte> Command)
+{
+    /// <summary>
+    /// What an entry counts for in limits of batches and memory: its command and a fixed part for the rest.
+    /// </summary>
+    public int Weight => Command.Length + 32;
+}

@@ -1,0 +1,35 @@
+using Ordo.Raft;
+using Ordo.StateMachine;
+using Ordo.Storage;
+
+namespace Ordo.Replication;
+
+/// <summary>
+/// A snapshot of the leader that is coming in: each part is written, and read into a state, as it comes.
+/// </summary>
+internal sealed class IncomingSnapshot(SnapshotWriter writer) : IDisposable
+{
+    private readonly StateLoader _state = new();
+
+    public ulong Index => writer.Index;
+
+    /// <summary>Where the next part begins.</summary>
+    public long End => writer.Length;
+
+    /// <summary>The state, with the last part: then it is durable.</summary>
+    public OrdoState? Take(SnapshotPart part)
+    {
+        writer.Write(part.Bytes.Span);
+        _state.Feed(part.Bytes.Span);
+        if (!part.IsLast)
+        {
+            return null;
+        }
+
+        var state = _state.Finish(); // One that cannot be read never becomes the newest snapshot.
+        writer.Commit();
+        return state;
+    }
+
+    public void Dispose() => writer.Dispose();
+}

@@ -1,0 +1,75 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.StateMachine;
+
+namespace Ordo.Replication;
+
+/// <summary>Something that happened to a member since its last turn.</summary>
+public abstract record MemberInput;
+
+/// <summary>A client's command; when the deadline passes it fails.</summary>
+public sealed record SubmitInput(
+    ICommandCaller Caller,
+    Command Command,
+    SessionPlace? Session,
+    Instant Deadline,
+    Principal Principal
+) : MemberInput;
+
+/// <summary>A client's read: linearizable, or of whatever this member has.</summary>
+public sealed record ReadInput(IReadCaller Caller, bool Local, Instant Deadline) : MemberInput;
+
+public sealed record PeerInput(MemberId From, PeerMessage Message) : MemberInput;
+
+/// <summary>The connection to a peer is open.</summary>
+public sealed record LinkUpInput(MemberId Peer) : MemberInput;
+
+/// <summary>The connection from a peer is closed.</summary>
+public sealed record LinkDownInput(MemberId Peer) : MemberInput;
+
+/// <summary>A peer has greeted: one that takes part, or one whose new directory is awaited.</summary>
+public sealed record GreetedInput(Hello Hello) : MemberInput;
+
+/// <summary>Somebody wants another membership; the leader's caller hears when it is in force.</summary>
+public sealed record ChangeInput(ICommandCaller Caller, MemberChange Change, Principal Principal) : MemberInput;
+
+/// <summary>A peer has found that its directory is an older copy.</summary>
+public sealed record OldCopyInput(MemberId Peer) : MemberInput;
+
+/// <summary>
+/// The batch under way is flushed, as a record; <paramref name="HasRoom"/>: the disk has room for more (PROMISES 7).
+/// </summary>
+public sealed record PersistedInput(long Mark, ulong Record, bool HasRoom) : MemberInput;
+
+/// <summary>The disk has room again, or has none left.</summary>
+public sealed record DiskRoomInput(bool HasRoom) : MemberInput;
+
+/// <summary>A snapshot of this member's state is durable; or it could not be written, and the log stays.</summary>
+public sealed record SnapshotSavedInput(LogIndex Index, bool Saved) : MemberInput;
+
+/// <summary>Something on the disk is damaged, while the member still knows all that was there.</summary>
+/// <param name="Finding">What and where, as a sentence.</param>
+public sealed record DamageInput(string Finding) : MemberInput;
+
+/// <summary>A snapshot is wanted now: of all that is applied, or newer.</summary>
+public sealed record SnapshotDueInput : MemberInput;
+
+/// <summary>The newest snapshot is open, for a follower that needs it; its bytes are not read yet.</summary>
+public sealed record SnapshotOpenedInput(SnapshotPart Snapshot) : MemberInput;
+
+/// <summary>A part of the open snapshot, read for a follower.</summary>
+public sealed record PartReadInput(MemberId To, SnapshotPart Part) : MemberInput;
+
+/// <summary>The disk has taken the parts of the leader's snapshot up to <paramref name="End"/>.</summary>
+public sealed record PartTakenInput(LogIndex Index, long End) : MemberInput;
+
+/// <summary>A snapshot from the leader is durable here, and this is its state.</summary>
+public sealed record SnapshotInstalledInput(LogIndex Index, Term Term, OrdoState State) : MemberInput;
+
+/// <summary>
+/// A snapshot from the leader found no room on the disk: it was not installed, and comes again after a while.
+/// </summary>
+public sealed record SnapshotNotInstalledInput(LogIndex Index) : MemberInput;
+
+/// <summary>Hand leadership to another member, if this one leads; none named: to whoever suits best.</summary>
+public sealed record TransferInput(MemberId To = default) : MemberInput;

@@ -1,0 +1,59 @@
+using Ordo.Raft;
+using Ordo.StateMachine;
+
+namespace Ordo.Replication;
+
+/// <summary>How one member behaves, the same in production and in the simulator.</summary>
+public sealed record MemberOptions
+{
+    public const long DefaultMaxPendingBytes = 64L * 1024 * 1024;
+
+    public required RaftOptions Raft { get; init; }
+
+    /// <summary>Whether it speaks TLS to members that do.</summary>
+    public bool IsSecure { get; init; }
+
+    /// <summary>
+    /// The most commands that wait here; more are refused as busy. Four times the largest load that is measured.
+    /// </summary>
+    public int MaxPendingCommands { get; init; } = 16_384;
+
+    /// <summary>The most bytes of commands that left this member without a result yet.</summary>
+    public long MaxPendingBytes { get; init; } = DefaultMaxPendingBytes;
+
+    public int MaxPendingReads { get; init; } = 16_384;
+
+    /// <summary>
+    /// Who belonged to the cluster when this member joined it, with what the configuration says of their addresses.
+    /// </summary>
+    public required Roster Roster { get; init; }
+
+    /// <summary>The most bytes of commands in one forwarded message; one larger command travels alone.</summary>
+    public int MaxForwardBytes { get; init; } = 512 * 1024;
+
+    /// <summary>
+    /// How much is delivered between two snapshots: less than a second of replay, and twice that as log on disk.
+    /// </summary>
+    public long SnapshotEveryBytes { get; init; } = 16L * 1024 * 1024;
+
+    /// <summary>
+    /// Whether the interval between snapshots grows with the state. The simulator turns this off, because its runs are
+    /// too short to produce a log as large as the state.
+    /// </summary>
+    public bool SnapshotIntervalGrows { get; init; } = true;
+
+    /// <summary>The largest quotas that this member can honor. The smallest member sets the cluster's.</summary>
+    public Quotas Capacity { get; init; } = Quotas.Default;
+
+    /// <summary>How many entries stay in memory behind a snapshot, for followers that are a little behind.</summary>
+    public int KeepEntries { get; init; } = 10_000;
+
+    /// <summary>The most that these entries may weigh: with commands of the largest size, sixteen of them.</summary>
+    public long KeepBytes { get; init; } = 16L * 1024 * 1024;
+
+    /// <summary>How long a forwarded command or a barrier may stay without progress until it is sent again.</summary>
+    public TimeSpan ResendAfter { get; init; } = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>How often a member tells the others its role and position.</summary>
+    public TimeSpan StatusInterval { get; init; } = TimeSpan.FromMilliseconds(500);
+}

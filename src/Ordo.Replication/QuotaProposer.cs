@@ -1,0 +1,51 @@
+using Ordo.StateMachine;
+
+namespace Ordo.Replication;
+
+/// <summary>Keeps the replicated quotas equal to the capacity of the smallest member.</summary>
+/// <remarks>
+/// Any member lowers the quotas to its own capacity as soon as they exceed it. A member raises them only when it knows
+/// the capacity of every member, so a member that is down never returns to a state that it cannot hold.
+/// </remarks>
+/// <param name="capacity">The largest quotas that this member can honor.</param>
+internal sealed class QuotaProposer(Quotas capacity) : ICommandCaller
+{
+    private bool _isPending;
+    private Quotas? _lastSmallest;
+
+    /// <summary>Returns the command to propose, or null. Its outcome must be reported to this object.</summary>
+    /// <param name="current">The quotas in this member's state.</param>
+    /// <param name="smallest">The smallest capacity among all members, or null if it is not known.</param>
+    public SetQuotasCommand? Next(Quotas current, Quotas? smallest)
+    {
+        if (_isPending)
+        {
+            return null;
+        }
+
+        if (Quotas.Min(current, capacity) != current)
+        {
+            _isPending = true;
+            return new SetQuotasCommand(capacity, OnlyLower: true);
+        }
+
+        // Each value is considered once. Otherwise a member with outdated information would keep raising the quotas
+        // that a smaller member keeps lowering.
+        if (smallest is not { } target || target == _lastSmallest)
+        {
+            return null;
+        }
+
+        _lastSmallest = target;
+        _isPending = Quotas.Min(current, target) != target;
+        return _isPending ? new SetQuotasCommand(target) : null;
+    }
+
+    public void Done(in CommandResult result) => _isPending = false;
+
+    public void Failed(in Failure failure)
+    {
+        _isPending = false;
+        _lastSmallest = null;
+    }
+}

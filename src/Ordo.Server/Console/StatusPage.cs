@@ -1,0 +1,78 @@
+using System.Security.Cryptography;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Ordo.Server.Access;
+
+namespace Ordo.Server.WebConsole;
+
+/// <summary>The pages of the cluster and of the registers, in plain HTML with one style sheet.</summary>
+internal static class StatusPage
+{
+    /// <summary>The page loads nothing from elsewhere and runs no other script than its own.</summary>
+    private const string Policy =
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; frame-ancestors 'none'";
+
+    public static void Map(IEndpointRouteBuilder routes)
+    {
+        Map(routes, "/", "status.html", "text/html; charset=utf-8");
+        Map(routes, "/api.js", "api.js", "text/javascript; charset=utf-8");
+        Map(routes, "/status.js", "status.js", "text/javascript; charset=utf-8");
+        Map(routes, "/charts.js", "charts.js", "text/javascript; charset=utf-8");
+        Map(routes, "/registers", "registers.html", "text/html; charset=utf-8");
+        Map(routes, "/registers.js", "registers.js", "text/javascript; charset=utf-8");
+        Map(routes, "/status.css", "status.css", "text/css; charset=utf-8");
+        Map(routes, "/favicon.svg", "favicon.svg", "image/svg+xml");
+    }
+
+    /// <summary>Returns whether routing has matched one of the static files of the pages.</summary>
+    public static bool IsPageFile(HttpContext context) =>
+        context.GetEndpoint()?.Metadata.GetMetadata<PageFile>() is not null;
+
+    private static void Map(IEndpointRouteBuilder routes, string path, string file, string contentType)
+    {
+        var asset = new Lazy<Asset>(() => Load(file));
+        routes
+            .MapGet(path, context => SendAsync(context, asset.Value, contentType))
+            .IsOpen()
+            .WithMetadata(new PageFile());
+    }
+
+    private static Asset Load(string file)
+    {
+        using var stream = typeof(StatusPage).Assembly.GetManifestResourceStream(file)
+            ?? throw new InvalidOperationException($"The page {file} is not embedded.");
+        var bytes = new byte[stream.Length];
+        stream.ReadExactly(bytes);
+        return new Asset(bytes, $"\"{Convert.ToHexStringLower(SHA256.HashData(bytes).AsSpan(0, 8))}\"");
+    }
+
+    private static async Task SendAsync(HttpContext context, Asset asset, string contentType)
+    {
+        // Routing ignores a trailing slash, but the relative addresses in the page would not resolve below it.
+        if (context.Request.Path.Value is ['/', .. var name, '/'])
+        {
+            context.Response.Redirect($"../{name}{context.Request.QueryString}");
+            return;
+        }
+
+        var headers = context.Response.Headers;
+        headers.ETag = asset.Tag;
+        headers.CacheControl = "no-cache";
+        headers.ContentSecurityPolicy = Policy;
+        headers.XContentTypeOptions = "nosniff";
+        if (context.Request.Headers.IfNoneMatch == asset.Tag)
+        {
+            context.Response.StatusCode = StatusCodes.Status304NotModified;
+            return;
+        }
+
+        context.Response.ContentType = contentType;
+        context.Response.ContentLength = asset.Bytes.Length;
+        await context.Response.BodyWriter.WriteAsync(asset.Bytes);
+    }
+
+    private sealed class PageFile;
+
+    private sealed record Asset(byte[] Bytes, string Tag);
+}

@@ -1,0 +1,69 @@
+using System.Text.Json;
+using System.Text.Unicode;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Http;
+
+/// <summary>A message as JSON: its data as text if it is some, else in base64.</summary>
+internal static class MessageJson
+{
+    private static readonly string[] TextualTypes =
+    [
+        "application/json",
+        "application/xml",
+        "application/x-www-form-urlencoded",
+    ]; // The last one is what curl says.
+
+    public static void Write(Utf8JsonWriter writer, ulong topic, in StoredMessage message)
+    {
+        writer.WriteStartObject();
+        writer.WriteNumber("offset", message.Offset);
+        writer.WriteString("time", UnixTime.ToText(message.TimeMs));
+        writer.WriteString("type", message.Type);
+        if (IsTextual(message.Type) && Utf8.IsValid(message.Data.Span))
+        {
+            writer.WriteString("data", message.Data.Span);
+        }
+        else
+        {
+            writer.WriteBase64String("base64", message.Data.Span);
+        }
+
+        writer.WriteString("cursor", TopicCursor.Format(new TopicPlace(topic, message.Offset + 1)));
+        writer.WriteEndObject();
+    }
+
+    /// <summary>Estimates the size of a page as JSON. A byte that must be escaped can take six.</summary>
+    public static long EstimateBytes(TopicPage page)
+    {
+        const int fieldBytes = 120;
+        long bytes = 0;
+        foreach (var message in page.Messages)
+        {
+            bytes += fieldBytes + message.Type.Length + (message.Data.Length * 4L / 3);
+            foreach (var value in IsTextual(message.Type) ? message.Data.Span : [])
+            {
+                bytes += value is < (byte)' ' or > (byte)'~' ? 5 : 0;
+            }
+        }
+
+        return bytes;
+    }
+
+    /// <summary>Writes the next offset, and the cursor with which a read continues there.</summary>
+    public static void WriteNext(Utf8JsonWriter writer, in TopicPlace next)
+    {
+        writer.WriteNumber("next", next.Next);
+        writer.WriteString("cursor", TopicCursor.Format(next));
+    }
+
+    private static bool IsTextual(string type)
+    {
+        var essence = type.Split(';', 2)[0].TrimEnd();
+        return essence.Length == 0
+            || essence.StartsWith("text/", StringComparison.OrdinalIgnoreCase)
+            || essence.EndsWith("+json", StringComparison.OrdinalIgnoreCase)
+            || essence.EndsWith("+xml", StringComparison.OrdinalIgnoreCase)
+            || TextualTypes.Contains(essence, StringComparer.OrdinalIgnoreCase);
+    }
+}

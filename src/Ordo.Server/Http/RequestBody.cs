@@ -1,0 +1,185 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Mvc;
+
+namespace Ordo.Server.Http;
+
+/// <summary>Bodies of requests within their limits: none, JSON, or any bytes.</summary>
+internal static class RequestBody
+{
+    /// <summary>Of a route that holds its bodies to another limit than all others.</summary>
+    /// <remarks>Kestrel has none there: it would cut off who sends more, before that one has read why.</remarks>
+    public static readonly DisableRequestSizeLimitAttribute OwnLimit = new();
+
+    private const string TakesNone = "This request takes no body. Send it without one.";
+
+    /// <summary>
+    /// Refuses what a request that takes no body has in it, save for the empty object that many libraries send instead.
+    /// </summary>
+    public static ValueTask<Problem?> RefuseAnyAsync(HttpRequest request, int maxBytes) =>
+        IsSurelyEmpty(request) ? default : RefuseContentAsync(request, maxBytes);
+
+    /// <summary>The JSON of a request, empty when there is none, or why it is refused.</summary>
+    public static async ValueTask<(ReadOnlySequence<byte> Json, Problem? Refusal)> ReadJsonAsync(
+        HttpRequest request,
+        int maxBytes
+    )
+    {
+        if (IsSurelyEmpty(request))
+        {
+            return default;
+        }
+
+        var (body, problem) = await ReadAsync(request, maxBytes);
+        if (problem is not null)
+        {
+            return (default, problem);
+        }
+
+        return body.IsEmpty || TakesAsJson(request, body)
+            ? (body, null)
+            : (default, WrongType("This request takes JSON: give it Content-Type application/json."));
+    }
+
+    /// <summary>The bytes of a request, whatever their type, or why it is refused.</summary>
+    public static async ValueTask<(ReadOnlySequence<byte> Bytes, Problem? Refusal)> ReadBytesAsync(
+        HttpRequest request,
+        int maxBytes
+    )
+    {
+        if (IsSurelyEmpty(request))
+        {
+            return default;
+        }
+
+        return await ReadAsync(request, maxBytes);
+    }
+
+    /// <summary>
+    /// Hands on the bytes of a long request piece by piece, until their taker says false; or tells why it is refused.
+    /// </summary>
+    public static async ValueTask<Problem?> ReadPiecesAsync(
+        HttpRequest request,
+        int maxBytes,
+        Func<ReadOnlySequence<byte>, Task<bool>> take
+    )
+    {
+        var left = maxBytes - (request.ContentLength > maxBytes ? request.ContentLength.Value : 0);
+        while (left >= 0 && await ReadSomeAsync(request) is { } read && (left -= read.Buffer.Length) >= 0)
+        {
+            var goesOn = await take(read.Buffer) && !read.IsCompleted;
+            request.BodyReader.AdvanceTo(read.Buffer.End);
+            if (!goesOn)
+            {
+                return null;
+            }
+        }
+
+        return TooLarge(maxBytes);
+    }
+
+    private static bool IsSurelyEmpty(HttpRequest request) =>
+        request.ContentLength == 0
+        || request.HttpContext.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false };
+
+    /// <summary>JSON by its type, or an object that <c>curl -d</c> has called a form.</summary>
+    private static bool TakesAsJson(HttpRequest request, in ReadOnlySequence<byte> body) =>
+        request.HasJsonContentType()
+        || (
+            body.FirstSpan is [(byte)'{', ..]
+            && request.ContentType?.StartsWith("application/x-www-form-urlencoded", StringComparison.OrdinalIgnoreCase)
+                == true
+        );
+
+    private static bool IsEmptyObject(in ReadOnlySequence<byte> json)
+    {
+        var nothing = 0;
+        return JsonObject.TryRead(json, [], static (int _, in Utf8JsonReader _, ref int _) => false, ref nothing);
+    }
+
+    private static async ValueTask<Problem?> RefuseContentAsync(HttpRequest request, int maxBytes)
+    {
+        var (body, problem) = await ReadAsync(request, maxBytes);
+        if (problem is not null)
+        {
+            return problem;
+        }
+
+        if (body.IsEmpty || (TakesAsJson(request, body) && IsEmptyObject(body)))
+        {
+            return null;
+        }
+
+        return request.HasJsonContentType() ? Problem.Invalid(TakesNone) : WrongType(TakesNone);
+    }
+
+    /// <summary>Reads the body until it is longer than the limit, and not at all when it says so before.</summary>
+    /// <remarks>
+    /// One that breaks the rules of HTTP or stops in the middle is left to Kestrel, whose connection cannot go on.
+    /// </remarks>
+    private static async ValueTask<(ReadOnlySequence<byte> Body, Problem? Problem)> ReadAsync(
+        HttpRequest request,
+        int maxBytes
+    )
+    {
+        if (request.ContentLength > maxBytes)
+        {
+            return (default, TooLarge(maxBytes));
+        }
+
+        var isReserved = false;
+        while (await ReadSomeAsync(request) is { } read)
+        {
+            request.BodyReader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+            if (read.Buffer.Length > maxBytes)
+            {
+                break;
+            }
+
+            if (!isReserved && (request.ContentLength ?? read.Buffer.Length) > RequestMemory.SmallBodyBytes)
+            {
+                if (RequestMemory.Reserve(request.HttpContext, request.ContentLength ?? maxBytes) is { } busy)
+                {
+                    return (default, busy);
+                }
+
+                isReserved = true;
+            }
+
+            if (read.IsCompleted)
+            {
+                return (read.Buffer, null);
+            }
+        }
+
+        return (default, TooLarge(maxBytes));
+    }
+
+    /// <summary>What has come of the body; null when Kestrel finds it longer than its own limit.</summary>
+    private static async ValueTask<ReadResult?> ReadSomeAsync(HttpRequest request)
+    {
+        try
+        {
+            return await request.BodyReader.ReadAsync();
+        }
+        catch (BadHttpRequestException failure) when (failure.StatusCode == StatusCodes.Status413PayloadTooLarge)
+        {
+            return null;
+        }
+        catch (Exception gone)
+            when (gone is OperationCanceledException or (IOException and not BadHttpRequestException))
+        {
+            request.HttpContext.Abort(); // To Kestrel the end of a client is a failure of this program, unless it is told so.
+            throw;
+        }
+    }
+
+    private static Problem TooLarge(int maxBytes) =>
+        new(StatusCodes.Status413PayloadTooLarge, "body-too-large", $"A body must be at most {maxBytes} bytes.");
+
+    private static Problem WrongType(string detail) =>
+        new(StatusCodes.Status415UnsupportedMediaType, "body-type", detail);
+}

@@ -1,0 +1,112 @@
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.StateMachine;
+using Ordo.Storage;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>A restore that is writing the data directory of the first member of a new cluster.</summary>
+/// <remarks>
+/// A marker file is the first thing that is written and the last that is removed. While it exists, no member starts in
+/// the directory, so an interrupted restore cannot be mistaken for an empty directory and bootstrapped.
+/// </remarks>
+internal sealed class PendingRestore : IDisposable
+{
+    internal const string MarkerName = "restoring";
+
+    private readonly IDisk _disk;
+    private readonly StorageLock _lock;
+    private bool _canCancel;
+
+    private PendingRestore(IDisk disk, StorageLock held) => (_disk, _lock) = (disk, held);
+
+    /// <summary>Whether a restore into a directory has begun and has not finished.</summary>
+    public static bool ExistsIn(string path) => File.Exists(Path.Combine(path, MarkerName));
+
+    /// <summary>The message for a directory for which <see cref="ExistsIn"/> is true.</summary>
+    public static string DescribeUnfinished(string path) =>
+        $"A restore into {path} did not finish. Run the same 'ordo restore' or 'ordo cluster recover' command again. "
+        + "Do not bootstrap a new cluster instead, because it would issue the same numbers again.";
+
+    /// <summary>Locks and marks a directory that is empty or contains an interrupted restore.</summary>
+    /// <param name="disk">The directory.</param>
+    /// <param name="path">Its name, for messages.</param>
+    /// <exception cref="MemberInvariantException">The directory contains something else.</exception>
+    /// <exception cref="StorageException">Another process uses the directory.</exception>
+    public static PendingRestore Begin(IDisk disk, string path)
+    {
+        var restore = new PendingRestore(disk, StorageLock.Take(disk));
+        try
+        {
+            restore.Mark(path);
+            return restore;
+        }
+        catch
+        {
+            restore.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Writes the member's files. Those of an interrupted restore are quarantined first.</summary>
+    /// <param name="first">The first member. The others join it as replaced members do.</param>
+    /// <param name="roster">The result of <see cref="RestoredCluster.Begin"/>.</param>
+    /// <param name="state">The state that was passed to it.</param>
+    /// <param name="predecessor">The ID of the cluster that the state comes from, or an empty ID.</param>
+    public void Write(MemberId first, Roster roster, OrdoState state, Guid predecessor = default)
+    {
+        _canCancel = false;
+        var folder = MemberDirectory.NewFolder();
+        foreach (var name in _disk.List().Where(name => name is not (StorageLock.FileName or MarkerName)))
+        {
+            _disk.SetAside(name, folder);
+        }
+
+        _disk.FlushDirectory();
+        var random = (uint)Random.Shared.Next();
+        MemberDirectory.Save(
+            _disk,
+            RestoredCluster.WriteStorage(_disk, first, roster, state, new WalOptions(), random, predecessor)
+        );
+    }
+
+    /// <summary>Removes the marker, so that the member may start. Everything else must be durable by now.</summary>
+    public void Complete()
+    {
+        _disk.Delete(MarkerName);
+        _disk.FlushDirectory();
+    }
+
+    /// <summary>Makes the directory empty again, unless this or an earlier restore may have written to it.</summary>
+    /// <returns>Whether the directory is empty now.</returns>
+    public bool TryCancel()
+    {
+        if (_canCancel)
+        {
+            _disk.Delete(MarkerName);
+            _disk.Delete(StorageLock.FileName);
+            _disk.FlushDirectory();
+        }
+
+        return _canCancel;
+    }
+
+    public void Dispose() => _lock.Dispose();
+
+    private void Mark(string path)
+    {
+        var names = _disk.List();
+        if (!names.Contains(MarkerName))
+        {
+            if (names.Any(name => name != StorageLock.FileName))
+            {
+                throw new MemberInvariantException($"{path} is in use. Restore into an empty directory.");
+            }
+
+            _disk.Create(MarkerName).Dispose();
+            _canCancel = true;
+        }
+
+        _disk.FlushDirectory();
+    }
+}

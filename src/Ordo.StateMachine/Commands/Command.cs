@@ -1,0 +1,59 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>What a client asks to be ordered. Each feature's folder holds its own commands.</summary>
+public abstract record Command
+{
+    private protected Command() { }
+
+    internal abstract CommandKind Kind { get; }
+
+    /// <summary>How many bytes of a user's it carries, besides fields that are never long.</summary>
+    public virtual long Bytes => 0;
+
+    /// <summary>The feature level from which on it may be ordered.</summary>
+    public int Level => FeatureLevel.Of(Kind);
+
+    /// <summary>
+    /// One line that says which field is wrong and what is allowed, or null when the command can be ordered.
+    /// </summary>
+    public abstract string? Check();
+
+    internal void WriteTo(ByteWriter writer)
+    {
+        writer.Byte((byte)Kind);
+        WriteFields(writer);
+    }
+
+    internal abstract void WriteFields(ByteWriter writer);
+}
+
+/// <summary>The kinds of commands as they stand in the log. A number is never given to another kind.</summary>
+internal enum CommandKind : byte
+{
+    Next = 1,
+    CreateSequence = 2,
+    RemoveSequence = 3,
+    SetKeyRetention = 4,
+    Release = 5,
+    OpenSession = 16,
+    CloseSession = 17,
+    RaiseLevel = 32,
+    Publish = 48,
+    SetTopic = 49,
+    RemoveTopic = 50,
+    MoveReader = 51,
+    SkipMessage = 52,
+    CheckpointPart = 53,
+    SealCheckpoint = 54,
+    SetAccess = 64,
+    CreateRegister = 80,
+    SetFormat = 81,
+    Issue = 82,
+    VoidNumber = 83,
+    ClosePeriod = 84,
+    Archive = 85,
+    ReleaseNumbers = 86,
+    SetQuotas = 96,
+}

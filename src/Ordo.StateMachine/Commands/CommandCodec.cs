@@ -1,0 +1,114 @@
+using System;
+using System.Diagnostics.CodeAnalysis;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Commands ↔ bytes, as they stand in log entries and peer messages (docs/FORMATS.md).</summary>
+public static class CommandCodec
+{
+    /// <summary>
+    /// The longest encoded command (PROMISES, Limits). Batches, log records and peer frames are sized after it.
+    /// </summary>
+    public const int MaxBytes = 1 << 20;
+
+    /// <summary>
+    /// The latest time stamp: the end of the year 9999, in unix milliseconds. Sums of times stay far from overflow.
+    /// </summary>
+    public const long MaxTimeMs = 253_402_300_799_999;
+
+    /// <summary>
+    /// Appends one encoded command. One outside its limits throws; faces ask <see cref="Command.Check"/> before.
+    /// </summary>
+    /// <param name="clockMs">The member's wall clock, in Unix milliseconds. It is clamped to the valid range.</param>
+    /// <param name="principal">The sender of the command.</param>
+    public static void Encode(
+        ByteWriter writer,
+        Origin origin,
+        long timeMs,
+        SessionPlace? session,
+        Command command,
+        long clockMs = 0,
+        Principal principal = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(writer);
+        ArgumentNullException.ThrowIfNull(command);
+        long? clock = command.Level > FeatureLevel.First ? Math.Clamp(clockMs, 0, MaxTimeMs) : null;
+        var head = new EnvelopeHead(origin, timeMs, session, clock, principal);
+        if ((head.Check() ?? command.Check()) is { } error)
+        {
+            throw new ArgumentException(error, nameof(command));
+        }
+
+        var start = writer.Length;
+        head.WriteTo(writer);
+        command.WriteTo(writer);
+        if (writer.Length - start > MaxBytes)
+        {
+            throw new ArgumentException($"A command is at most {MaxBytes} bytes.", nameof(command));
+        }
+    }
+
+    /// <summary>A copy of a valid encoded command that carries another time.</summary>
+    public static byte[] WithTime(ReadOnlySpan<byte> command, long timeMs)
+    {
+        var reader = new ByteReader(command);
+        var head = EnvelopeHead.Read(ref reader);
+        var writer = new ByteWriter(command.Length + sizeof(long));
+        (head with { TimeMs = timeMs }).WriteTo(writer);
+        writer.Raw(command[reader.Position..]);
+        return writer.ToArray();
+    }
+
+    /// <summary>
+    /// Whether the bytes are one valid command of this origin. Nothing else is ordered: no member could apply it.
+    /// </summary>
+    /// <param name="isNews">Whether somebody may wait for what it changes: a reader of a topic.</param>
+    public static bool IsCommandOf(Origin origin, ReadOnlySpan<byte> bytes, out bool isNews)
+    {
+        var isOf = CommandView.TryRead(bytes, out var view) && view.Head.Origin == origin;
+        isNews = view.Kind == CommandKind.Publish;
+        return isOf;
+    }
+
+    /// <summary>Returns whether an encoded command creates, changes or revokes a user.</summary>
+    public static bool ChangesUsers(ReadOnlySpan<byte> command)
+    {
+        var reader = new ByteReader(command);
+        EnvelopeHead.Read(ref reader);
+        return (CommandKind)reader.Byte() == CommandKind.SetAccess;
+    }
+
+    /// <summary>
+    /// Reads one encoded command. False when anything in it is malformed, outside its limits or left over.
+    /// </summary>
+    public static bool TryRead(ReadOnlySpan<byte> bytes, [NotNullWhen(true)] out CommandEnvelope? envelope)
+    {
+        if (!CommandView.TryRead(bytes, out var view))
+        {
+            envelope = null;
+            return false;
+        }
+
+        envelope = new CommandEnvelope(
+            view.Head.Origin,
+            view.Head.TimeMs,
+            view.Head.Session,
+            view.ToCommand(),
+            view.Head.ClockMs.GetValueOrDefault(),
+            view.Head.Principal
+        );
+        return true;
+    }
+}
+
+/// <summary>One entry of the order in readable form. The time is the proposer's clock in unix milliseconds.</summary>
+public sealed record CommandEnvelope(
+    Origin Origin,
+    long TimeMs,
+    SessionPlace? Session,
+    Command Command,
+    long ClockMs = 0,
+    Principal Principal = default
+);

@@ -1,0 +1,15 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Who submitted a command first. The state applies each origin once (PROMISES 12).</summary>
+/// <remarks>
+/// A member raises its boot number durably before each start, and counts its commands within a boot from 1 without
+/// gaps.
+/// </remarks>
+public readonly record struct Origin(MemberId Member, ulong Boot, ulong Number)
+{
+    public bool IsValid => Member.Value is > 0 and <= MemberId.Max && Boot > 0 && Number > 0;
+
+    public override string ToString() => $"{Member}/{Boot}/{Number}";
+}

@@ -1,0 +1,47 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>How the sender of a command was authenticated.</summary>
+public enum PrincipalKind : byte
+{
+    /// <summary>A member itself, or the program that embeds it. It needs no permission.</summary>
+    System = 0,
+
+    /// <summary>A client without valid credentials. It is accepted only while the cluster has no users.</summary>
+    Anonymous = 1,
+
+    /// <summary>A client that sent a token. The principal's ID is an <see cref="AccessUser.TokenId"/>.</summary>
+    Token = 2,
+
+    /// <summary>A client that sent a certificate. The principal's ID is an <see cref="AccessUser.Id"/>.</summary>
+    Certificate = 3,
+}
+
+/// <summary>The sender of a command. It is stored in the log, and authorized when the command is applied.</summary>
+/// <remarks>
+/// The member that authenticates a client may have outdated users. A principal therefore names a credential, not a
+/// user name. IDs are never reused, so a credential that was revoked or replaced before the command's log position is
+/// rejected, even if a user with the same name exists again.
+/// </remarks>
+public readonly record struct Principal(PrincipalKind Kind, ulong Id = 0)
+{
+    public static Principal System => new(PrincipalKind.System);
+
+    public static Principal Anonymous => new(PrincipalKind.Anonymous);
+
+    /// <summary>Whether the principal names a credential of a user.</summary>
+    public bool IsUser => Kind >= PrincipalKind.Token;
+
+    internal static Principal Read(PrincipalKind kind, ref ByteReader reader) =>
+        new(kind, kind >= PrincipalKind.Token ? reader.Var() : 0);
+
+    /// <summary>Writes the ID, if this kind has one. The kind is part of the command's flags.</summary>
+    internal void WriteId(ByteWriter writer)
+    {
+        if (IsUser)
+        {
+            writer.Var(Id);
+        }
+    }
+}

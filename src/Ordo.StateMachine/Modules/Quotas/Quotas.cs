@@ -1,0 +1,84 @@
+using System;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>How much memory the replicated state may use. Every member holds the whole state in memory.</summary>
+/// <param name="TopicBytes">The bytes that the messages and checkpoints of all topics may use together.</param>
+/// <param name="TableBytes">The bytes that everything else may use: sequences, keys, registers and so on.</param>
+public readonly record struct Quotas(long TopicBytes, long TableBytes) : IRecord
+{
+    private const long MiB = 1024 * 1024;
+
+    /// <summary>The memory that a member needs regardless of its state: the runtime, connections and buffers.</summary>
+    private const long BaselineBytes = 96 * MiB;
+
+    /// <summary>
+    /// A member can hold the state three times: the state itself, the log since the last snapshot, and a snapshot that
+    /// it is writing or receiving. The fourth share is headroom for the garbage collector.
+    /// </summary>
+    private const int CopiesOfState = 4;
+
+    /// <summary>The quotas of a cluster whose members all have enough memory and default settings.</summary>
+    /// <remarks>With these, the tables reach the counts in <see cref="StateLimits"/> with typical records.</remarks>
+    public static Quotas Default { get; } = new(TopicBytes: 256 * MiB, TableBytes: 640 * MiB);
+
+    /// <summary>Returns the largest quotas that a member can honor.</summary>
+    /// <param name="memoryBytes">The size of the heap that the member may use.</param>
+    /// <param name="maxTopicBytes">The configured upper limit for <see cref="TopicBytes"/>.</param>
+    public static Quotas ForMemory(long memoryBytes, long maxTopicBytes)
+    {
+        var stateBytes = Math.Max((memoryBytes - BaselineBytes) / CopiesOfState, 8 * MiB);
+
+        // Topics get two fifths, because checkpoints may exceed their quota by a quarter, which makes it one half.
+        return new Quotas(Math.Min(maxTopicBytes, stateBytes / 5 * 2), Math.Min(Default.TableBytes, stateBytes / 2));
+    }
+
+    /// <summary>Returns the smaller value of each quota.</summary>
+    public static Quotas Min(Quotas first, Quotas second) =>
+        new(Math.Min(first.TopicBytes, second.TopicBytes), Math.Min(first.TableBytes, second.TableBytes));
+
+    /// <summary>Reads what <see cref="Write"/> wrote. The reader fails if a quota is out of range.</summary>
+    public static Quotas Read(scoped ref ByteReader reader)
+    {
+        var quotas = new Quotas((long)reader.Var(), (long)reader.Var());
+        if (!quotas.IsValid)
+        {
+            reader.Fail();
+        }
+
+        return quotas;
+    }
+
+    public void Write(ByteWriter writer)
+    {
+        writer.Var((ulong)TopicBytes);
+        writer.Var((ulong)TableBytes);
+    }
+
+    /// <summary>The upper bound of 1 TiB keeps all percentages of a quota far from overflow.</summary>
+    internal bool IsValid => TopicBytes is >= 0 and <= MiB * MiB && TableBytes is >= 0 and <= MiB * MiB;
+
+    void IRecord.WriteTo(ByteWriter writer)
+    {
+        writer.Byte((byte)RecordKind.Quotas);
+        Write(writer);
+    }
+}
+
+/// <summary>Changes the quotas. Existing data stays, even if it exceeds the new quotas.</summary>
+/// <param name="OnlyLower">Whether a quota that is already lower keeps its value.</param>
+public sealed record SetQuotasCommand(Quotas Quotas, bool OnlyLower = false) : Command
+{
+    internal override CommandKind Kind => CommandKind.SetQuotas;
+
+    public override string? Check() => Quotas.IsValid ? null : "A quota must be between 0 bytes and 1 TiB.";
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        Quotas.Write(writer);
+        writer.Bool(OnlyLower);
+    }
+
+    internal static SetQuotasCommand Read(scoped ref ByteReader reader) => new(Quotas.Read(ref reader), reader.Bool());
+}

@@ -1,0 +1,231 @@
+using System;
+using System.Collections.Generic;
+using System.Linq;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Decides which sequences and periods of a restored cluster may issue numbers.</summary>
+/// <remarks>
+/// <para>A backup knows neither the numbers that were issued after it, nor the sequences and periods that began after
+/// it. Fences therefore have three levels, and the most specific entry decides: a period, a sequence name, and the
+/// default for all other names. A restore creates an entry for everything that the backup knows. Whatever the backup
+/// does not know falls under the next level.</para>
+/// <para>A released entry is stored only as an exception to an active fence on the next level. The table is thus empty
+/// in a cluster that was never restored, and becomes empty again when everything is released.</para>
+/// </remarks>
+internal sealed class FenceTable(ContentHash content)
+{
+    private const string OtherNames = "";
+
+    private readonly Dictionary<string, Fence> _names = [];
+    private readonly Dictionary<string, Dictionary<DateOnly, Fence>> _periods = [];
+    private Fence? _lastLoaded;
+
+    public bool IsEmpty => _names.Count == 0 && _periods.Count == 0;
+
+    /// <summary>The number of sequence names that have an entry.</summary>
+    public int NameCount => _names.Count;
+
+    /// <summary>All entries, in no particular order.</summary>
+    public IEnumerable<Fence> All => _names.Values.Concat(_periods.Values.SelectMany(periods => periods.Values));
+
+    /// <summary>
+    /// Returns the entry that decides for a sequence or a period. Without one, the result is released.
+    /// </summary>
+    public Fence Find(string name, DateOnly? period = null)
+    {
+        if (
+            period is { } begin
+            && _periods.TryGetValue(name, out var periods)
+            && periods.TryGetValue(begin, out var own)
+        )
+        {
+            return own;
+        }
+
+        return _names.TryGetValue(name, out var fence) ? fence : _names.GetValueOrDefault(OtherNames);
+    }
+
+    /// <summary>Whether a name has an entry of its own.</summary>
+    public bool Contains(string name) => _names.ContainsKey(name);
+
+    /// <summary>Whether a sequence or any of its periods has an inherited fence.</summary>
+    public bool HasInherited(string name) =>
+        PeriodsOf(name).Append(Find(name)).Any(fence => fence.State == FenceState.Inherited);
+
+    /// <summary>Fences a name until its last number is stated.</summary>
+    public void RequireLastNumber(string name, long backupMs) =>
+        Put(new Fence(name, Period: null, FenceState.Inherited, backupMs));
+
+    /// <summary>Fences everything, as a restore does.</summary>
+    /// <param name="known">The sequence names and periods that the backup knows.</param>
+    /// <param name="backupMs">The cluster time of the backup.</param>
+    public void FenceAll(IEnumerable<(string Name, DateOnly? Period)> known, long backupMs)
+    {
+        // The list is complete before the first change, because each entry depends on the levels above it.
+        var fences = known
+            .Concat(All.Select(fence => (fence.Name, fence.Period)))
+            .Append((Name: OtherNames, Period: null))
+            .Select(scope =>
+                Find(scope.Name, scope.Period) is { IsActive: true } earlier
+                    ? new Fence(scope.Name, scope.Period, FenceState.Inherited, earlier.BackupMs)
+                    : new Fence(scope.Name, scope.Period, FenceState.Fenced, backupMs)
+            )
+            .ToList();
+        fences.ForEach(Put);
+    }
+
+    /// <summary>Releases one period. The other periods of its register stay as they are.</summary>
+    public void ReleasePeriod(string name, DateOnly period)
+    {
+        if (Find(name) is { IsActive: true } others)
+        {
+            // The register is now known to have been in use, so allowing new names must no longer release it.
+            Put(others with { Name = name });
+        }
+
+        Release(name, period);
+    }
+
+    /// <summary>Releases a sequence and all of its periods.</summary>
+    public void ReleaseSequence(string name)
+    {
+        PeriodsOf(name).ForEach(Remove);
+        Release(name, period: null);
+    }
+
+    /// <summary>Releases the periods of a register that have no entry.</summary>
+    public void AllowNewPeriods(string name)
+    {
+        Release(name, period: null);
+        RemoveRedundant(PeriodsOf(name));
+    }
+
+    /// <summary>Releases the names that have no entry.</summary>
+    public void AllowNewNames()
+    {
+        Release(OtherNames, period: null);
+        RemoveRedundant([.. All]);
+    }
+
+    /// <summary>Releases everything that the latest restore fenced. Inherited fences stay.</summary>
+    public void ReleaseLatestRestore()
+    {
+        foreach (var fence in All.Where(fence => fence.State == FenceState.Fenced).ToList())
+        {
+            Put(fence with { State = FenceState.Released, BackupMs = 0 });
+        }
+
+        RemoveRedundant([.. All]);
+    }
+
+    /// <summary>Keeps a name fenced when its sequence is removed while any part of it is fenced.</summary>
+    /// <remarks>The entries of its periods are dropped, because the name may return with another period rule.</remarks>
+    public void OnSequenceRemoved(string name)
+    {
+        var periods = PeriodsOf(name);
+        if (periods.Count == 0)
+        {
+            return;
+        }
+
+        var active = periods.Append(Find(name)).Where(fence => fence.IsActive).ToList();
+        periods.ForEach(Remove);
+        if (active.Count > 0)
+        {
+            Put(new Fence(name, Period: null, active.Max(fence => fence.State), active.Min(fence => fence.BackupMs)));
+        }
+    }
+
+    public IImagePart? Capture() => IsEmpty ? null : new Image([.. All]);
+
+    /// <summary>Loads an entry from a snapshot. Returns false if it is malformed or out of order.</summary>
+    public bool TryLoad(ref ByteReader fields)
+    {
+        var fence = Fence.Read(ref fields);
+        if (fields.Failed || (_lastLoaded is { } last && Fence.Compare(last, fence) >= 0))
+        {
+            return false;
+        }
+
+        _lastLoaded = fence;
+        Put(fence);
+        return true;
+    }
+
+    private List<Fence> PeriodsOf(string name) =>
+        _periods.TryGetValue(name, out var periods) ? [.. periods.Values] : [];
+
+    private void Release(string name, DateOnly? period)
+    {
+        var released = new Fence(name, period, FenceState.Released, BackupMs: 0);
+        Put(released);
+        RemoveRedundant([released]);
+    }
+
+    /// <summary>Removes released entries whose next level is released, too. No decision changes.</summary>
+    private void RemoveRedundant(List<Fence> candidates)
+    {
+        foreach (var fence in candidates)
+        {
+            var nextLevel = Find(fence.Period is null ? OtherNames : fence.Name);
+            if (!fence.IsActive && !nextLevel.IsActive)
+            {
+                Remove(fence);
+            }
+        }
+    }
+
+    private void Put(Fence fence)
+    {
+        Remove(fence);
+        content.Add(fence);
+        if (fence.Period is not { } begin)
+        {
+            _names.Add(fence.Name, fence);
+            return;
+        }
+
+        if (!_periods.TryGetValue(fence.Name, out var periods))
+        {
+            _periods[fence.Name] = periods = [];
+        }
+
+        periods.Add(begin, fence);
+    }
+
+    /// <summary>Removes the entry with the name and period of <paramref name="scope"/>, if there is one.</summary>
+    private void Remove(Fence scope)
+    {
+        if (scope.Period is not { } begin)
+        {
+            if (_names.Remove(scope.Name, out var removed))
+            {
+                content.Remove(removed);
+            }
+        }
+        else if (_periods.TryGetValue(scope.Name, out var periods) && periods.Remove(begin, out var removed))
+        {
+            content.Remove(removed);
+            if (periods.Count == 0)
+            {
+                _periods.Remove(scope.Name);
+            }
+        }
+    }
+
+    private sealed class Image(Fence[] fences) : IImagePart
+    {
+        public RecordKind Kind => RecordKind.Fence;
+
+        public void WriteTo(ImageWriter writer)
+        {
+            Array.Sort(fences, Fence.Compare);
+            foreach (var fence in fences)
+            {
+                writer.Record(fence);
+            }
+        }
+    }
+}

@@ -1,0 +1,18 @@
+namespace Ordo.StateMachine;
+
+/// <summary>Which numbers a sequence accepts. A check gives one line that says what is wrong, or null.</summary>
+public static class SequenceRules
+{
+    /// <summary>The most ids one command may take: a bound on what one mistaken request can burn.</summary>
+    public const int MaxCount = 100_000;
+
+    public const long MaxStep = 1_000_000_000;
+
+    public static string? CheckCount(long count) =>
+        count is >= 1 and <= MaxCount ? null : "A count must be 1 to 100000.";
+
+    public static string? CheckStart(long start) => start >= 0 ? null : "A start must be 0 to 9223372036854775807.";
+
+    public static string? CheckStep(long step) =>
+        step is >= 1 and <= MaxStep ? null : "A step must be 1 to 1000000000.";
+}

@@ -1,0 +1,93 @@
+using System;
+using System.Collections.Generic;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The whole state at one position, for a snapshot. One thread at a time may use it.</summary>
+/// <remarks>
+/// Capturing copies small rows and shares what is immutable: another thread writes the image while the state goes on.
+/// </remarks>
+public sealed class StateImage
+{
+    /// <summary>The format version of snapshots. This is the only version that is written or read.</summary>
+    public const byte FormatVersion = 8;
+
+    /// <summary>
+    /// The size from which on a chunk is handed out: enough for one efficient write, and still in cache.
+    /// </summary>
+    public const int ChunkBytes = 64 * 1024;
+
+    private readonly ClockRow _clock;
+    private readonly OriginRow[] _origins;
+    private readonly List<IImagePart> _parts;
+
+    internal StateImage(StateHash hash, ClockRow clock, OriginRow[] origins, List<IImagePart> parts)
+    {
+        Hash = hash;
+        _clock = clock;
+        _origins = origins;
+        _parts = parts;
+        parts.Sort(static (x, y) => x.Kind.CompareTo(y.Kind));
+    }
+
+    public ulong Position => _clock.Position;
+
+    public long TimeMs => _clock.TimeMs;
+
+    public StateHash Hash { get; }
+
+    /// <summary>Writes the image in chunks that are valid only during the call, and verifies it on the way.</summary>
+    /// <exception cref="StateCorruptException">
+    /// The records do not fit the hash. The image has no end then: nothing accepts it.
+    /// </exception>
+    public void Write(Action<ReadOnlySpan<byte>> sink)
+    {
+        ArgumentNullException.ThrowIfNull(sink);
+        var writer = new ImageWriter(sink);
+        writer.Raw(FormatVersion);
+        WriteRecords(writer);
+        Compare(writer.Content);
+        writer.End();
+    }
+
+    /// <summary>The sum of the hashes of all records, computed from scratch: about 0.1 s for a million keys.</summary>
+    public ulong RecomputeContentHash()
+    {
+        var writer = new ImageWriter(sink: null);
+        WriteRecords(writer);
+        return writer.Content;
+    }
+
+    /// <summary>Compares the hash maintained command by command with a full recomputation (PROMISES 3).</summary>
+    public void Verify() => Compare(RecomputeContentHash());
+
+    private void WriteRecords(ImageWriter writer)
+    {
+        writer.Record(_clock);
+        foreach (ref readonly var origin in _origins.AsSpan())
+        {
+            writer.Record(origin);
+        }
+
+        foreach (var part in _parts)
+        {
+            part.WriteTo(writer);
+        }
+    }
+
+    private void Compare(ulong recomputed)
+    {
+        if (recomputed != Hash.Content)
+        {
+            throw new StateCorruptException(
+                $"The state at position {Position} does not fit its hash: this member's memory changed by itself. "
+                    + "Let it recover from its last snapshot and its peers, and test the machine's memory."
+            );
+        }
+    }
+}
+
+/// <summary>
+/// The state, or an image of it, does not fit its hash. The member stops, and recovers from a snapshot or its peers.
+/// </summary>
+public sealed class StateCorruptException(string message) : Exception(message);

@@ -1,1 +1,0 @@
-return Ordo.OrdoProgram.Run(args);

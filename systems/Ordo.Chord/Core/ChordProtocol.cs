@@ -1,0 +1,556 @@
+using Ordo.Chord.Core.Keys;
+using Ordo.Chord.Core.Maintenance;
+using Ordo.Chord.Core.Messages;
+using Ordo.Chord.Core.Routing;
+
+namespace Ordo.Chord.Core;
+
+/// <summary>The Chord protocol: lookups, joins, and the periodic procedures that repair the ring.</summary>
+/// <remarks>
+/// <para>
+/// The procedures have the names used by Stoica et al., "Chord: A Scalable Peer-to-peer Lookup Service for Internet
+/// Applications" (SIGCOMM 2001). The published versions can split the ring when nodes fail, so this class applies the
+/// corrections of Zave, "How to Make Chord Correct" (2015). A joining node starts with a complete successor list,
+/// <see cref="Stabilize"/> adopts a successor only after that node has responded, and <see cref="Rectify"/> replaces
+/// a predecessor that has failed.
+/// </para>
+/// <para>
+/// Neither paper prevents two nodes from serving the same key while the ring changes. Here the response to
+/// <see cref="Notify"/> is therefore a lease. A node serves its range only while it holds a lease from its successor,
+/// and the successor does not take the range over while that lease may be in use.
+/// </para>
+/// <para>
+/// A remote call in the paper's pseudocode is <see cref="Questions.Ask"/> here. Its callback receives null if the
+/// other node did not respond, and by then that node has been removed from the routing table.
+/// <see cref="Departure"/> implements the voluntary departure of a node.
+/// </para>
+/// </remarks>
+internal sealed class ChordProtocol(
+    NodeContext node,
+    Questions questions,
+    RoutingTable table,
+    Membership membership,
+    KeyRange range,
+    KeyStore store
+)
+{
+    /// <summary>How many next hops a lookup step returns. The alternatives bypass failed nodes.</summary>
+    private const int MaxNextHops = 4;
+
+    /// <summary>How many lost addresses one call of <see cref="MergeRings"/> tries. Many of them are dead.</summary>
+    private const int AddressesPerMerge = 4;
+
+    private int _nextFinger;
+    private bool _isStabilizing;
+    private bool _mustStabilizeAgain;
+    private NodeRef? _recheckedSuccessor;
+
+    /// <summary>Called with the reason when an attempt to <see cref="Join"/> fails.</summary>
+    public Action<string> OnJoinFailed { get; set; } = _ => { };
+
+    private NodeRef Self => node.Self;
+
+    /// <summary>Finds the first live node at or after an ID. That node owns the ID.</summary>
+    /// <remarks>
+    /// The lookup is iterative: <see cref="Lookup"/> asks one node after another for its <see cref="LookupStep"/>. The
+    /// first step is local and offers every known node, because most of them may have failed.
+    /// </remarks>
+    public void FindSuccessor(RingId id, Action<LookupResult> then) =>
+        new Lookup(node, questions, id, then).StartHere(LookupStep(id, int.MaxValue));
+
+    /// <summary>
+    /// Returns what this node knows about an ID: whether it owns the ID, which of its successors follow the ID, and
+    /// its closest preceding fingers, best first.
+    /// </summary>
+    public Step LookupStep(RingId id, int maxNextHops = MaxNextHops)
+    {
+        var owns = range.Owns(id);
+        var owners = new List<NodeRef>();
+        for (var i = 0; !owns && i < table.Successors.Count; i++)
+        {
+            if (id.IsIn(Self.Id, table.Successors[i].Id))
+            {
+                owners.Add(table.Successors[i]);
+            }
+        }
+
+        var known = table.Known();
+        var nextHops = new List<NodeRef>();
+        for (var i = IndexOfClosestPreceding(id); i >= 0 && nextHops.Count < maxNextHops; i--)
+        {
+            nextHops.Add(known[i]);
+        }
+
+        return new Step(0, owns, table.Predecessor, owners, nextHops);
+    }
+
+    /// <summary>Returns the known node that is closest to an ID without passing it, or null if there is none.</summary>
+    /// <remarks>The search covers the successor list as well as the finger table.</remarks>
+    public NodeRef? ClosestPrecedingFinger(RingId id)
+    {
+        var index = IndexOfClosestPreceding(id);
+        return index < 0 ? null : table.Known()[index];
+    }
+
+    private int IndexOfClosestPreceding(RingId id)
+    {
+        var known = table.Known();
+        var index = known.Count - 1;
+        while (index >= 0 && !known[index].Id.IsIn(Self.Id, id))
+        {
+            index--;
+        }
+
+        return index;
+    }
+
+    /// <summary>Joins the ring that another node belongs to.</summary>
+    /// <remarks>
+    /// The node finds its successor and copies the keys of its future range before it notifies anyone. The successor
+    /// keeps serving those keys until it accepts the notification, so they stay available throughout.
+    /// </remarks>
+    public void Join(NodeRef through)
+    {
+        membership.Standing = Standing.Joining;
+        membership.LostAddresses.Add(through.Address);
+        new Lookup(node, questions, Self.Id, found =>
+        {
+            if (found.Owner is not { } successor || successor == Self)
+            {
+                OnJoinFailed($"no node of a ring answers at {through.Address}");
+            }
+            else if (successor.Id == Self.Id)
+            {
+                OnJoinFailed($"the place {node.Options.Space.Show(Self.Id)} is taken by {successor.Address}");
+            }
+            else
+            {
+                JoinBefore(successor);
+            }
+        }).StartAt(through.Address);
+    }
+
+    private void JoinBefore(NodeRef successor) => GetNeighbors(successor, neighbors =>
+        {
+            if (neighbors is null)
+            {
+                OnJoinFailed($"{successor.Address} is unreachable or leaving");
+            }
+            else if (!Self.Id.IsIn(neighbors.RangeStart, successor.Id))
+            {
+                OnJoinFailed($"the range of {successor.Address} changed during the join");
+            }
+            else
+            {
+                CopyKeys(successor, neighbors, after: null);
+            }
+        });
+
+    private void CopyKeys(NodeRef successor, Neighbours neighbors, EntryName? after) =>
+        questions.Ask(
+            successor,
+            number => new FetchRange(number, neighbors.RangeStart, Self.Id, after),
+            reply =>
+            {
+                if (reply is not Fetched page)
+                {
+                    OnJoinFailed($"{successor.Address} is unreachable or leaving");
+                    return;
+                }
+
+                foreach (var entry in page.Entries)
+                {
+                    store.Merge(entry, node.Now);
+                }
+
+                if (page.HasMore && page.Entries.Count > 0)
+                {
+                    CopyKeys(successor, neighbors, page.Entries[^1].Name);
+                }
+                else if (membership.Standing == Standing.Joining)
+                {
+                    EnterRing(successor, neighbors);
+                }
+            }
+        );
+
+    private void EnterRing(NodeRef successor, Neighbours neighbors)
+    {
+        membership.Enter(successor, neighbors);
+        Notify();
+        if (table.Predecessor is { } predecessor && !membership.IsClassic(predecessor))
+        {
+            // The predecessor would otherwise learn about this node only in its next periodic round.
+            node.Send(predecessor, new LookBehind());
+        }
+    }
+
+    /// <summary>Ends a join once the node has a lease and has fetched the writes that it missed.</summary>
+    public void FinishJoinIfSettled()
+    {
+        if (membership.IsJoining && range.HasLease && range.IsAllSettled)
+        {
+            membership.IsJoining = false;
+            Notify();
+        }
+    }
+
+    /// <summary>
+    /// Verifies the successor, adopts a node that has joined in between, refreshes the successor list, and then
+    /// notifies the successor. Runs periodically, and at once when a neighbor is known to have changed.
+    /// </summary>
+    public void Stabilize()
+    {
+        _recheckedSuccessor = null;
+        StartRound();
+    }
+
+    private void StartRound()
+    {
+        if (!membership.IsOnRing)
+        {
+            return;
+        }
+
+        if (_isStabilizing)
+        {
+            _mustStabilizeAgain = true;
+            return;
+        }
+
+        membership.FallBackToPredecessor();
+        if (table.Successors.Count == 0)
+        {
+            ReconnectThroughFingers();
+        }
+        else if (node.Options.TableIsGiven)
+        {
+            // The registry supplies the successor list, so only the lease needs renewing.
+            Notify();
+        }
+        else
+        {
+            _isStabilizing = true;
+            StabilizeFromSuccessor();
+        }
+    }
+
+    private void StabilizeFromSuccessor()
+    {
+        var successor = table.Successor;
+        if (successor == Self)
+        {
+            EndRound();
+            return;
+        }
+
+        GetNeighbors(successor, neighbors =>
+        {
+            if (neighbors is null)
+            {
+                // The successor has been removed, so this tries the next node of the successor list.
+                StabilizeFromSuccessor();
+                return;
+            }
+
+            membership.SetSuccessors(successor, neighbors.Successors);
+            if (neighbors.Predecessor is { } between && between.Id.IsBetween(Self.Id, successor.Id))
+            {
+                StabilizeFromPredecessor(between);
+            }
+            else
+            {
+                EndRound();
+            }
+        });
+    }
+
+    /// <summary>Adopts the successor's predecessor as the new successor, but only if it responds.</summary>
+    private void StabilizeFromPredecessor(NodeRef between) => GetNeighbors(between, neighbors =>
+        {
+            if (neighbors is not null)
+            {
+                membership.SetSuccessors(between, neighbors.Successors);
+            }
+
+            EndRound();
+        });
+
+    private void EndRound()
+    {
+        _isStabilizing = false;
+        Notify();
+        if (_mustStabilizeAgain)
+        {
+            _mustStabilizeAgain = false;
+            StartRound();
+        }
+    }
+
+    /// <summary>Proposes this node as its successor's predecessor. Acceptance grants or renews the lease.</summary>
+    public void Notify()
+    {
+        // A node that has offered its range to its successor must not claim it again.
+        var successor = table.Successor;
+        if (successor == Self || membership.IsHandingOver)
+        {
+            return;
+        }
+
+        // The lease starts when the request is sent, so it ends here before it ends at the successor.
+        var sent = node.Now;
+        if (membership.IsClassic(successor))
+        {
+            range.Grant(sent, successor);
+            return;
+        }
+
+        questions.Ask(
+            successor,
+            number => new Notify(number, range.Start, membership.IsJoining),
+            reply =>
+            {
+                var isCurrent = successor == table.Successor && !membership.IsHandingOver;
+                if (isCurrent && reply is Neighbours neighbors && membership.IsJoining && membership.IsOnRing)
+                {
+                    // The successor's range has changed since this node copied its keys.
+                    if (neighbors.RangeStart != range.Start && Self.Id.IsIn(neighbors.RangeStart, successor.Id))
+                    {
+                        EnterRing(successor, neighbors);
+                    }
+
+                    return;
+                }
+
+                if (!isCurrent || reply is not Notified { Predecessor: { } accepted })
+                {
+                    return;
+                }
+
+                if (accepted == Self)
+                {
+                    membership.IsAccepted = true;
+                    range.Grant(sent, successor);
+                }
+                else if (!node.Options.TableIsGiven)
+                {
+                    OnOtherNodeAccepted(accepted, successor);
+                }
+            }
+        );
+    }
+
+    private void OnOtherNodeAccepted(NodeRef other, NodeRef successor)
+    {
+        if (other.Id.IsBetween(Self.Id, successor.Id))
+        {
+            // The other node is the real successor. Recheck only once per round, because it may have failed.
+            if (_recheckedSuccessor != successor)
+            {
+                _recheckedSuccessor = successor;
+                StartRound();
+            }
+        }
+        else if (other.Id.IsBetween(range.Start, Self.Id))
+        {
+            // The other node joined first and owns the beginning of the range that this node claimed.
+            AdoptPredecessor(other);
+            Notify();
+        }
+    }
+
+    /// <summary>Handles a <see cref="Notify"/> from a node that believes it is this node's predecessor.</summary>
+    /// <remarks>This is Zave's rectify. Stoica et al. call the receiving side notify as well.</remarks>
+    public void Rectify(NodeRef candidate, Notify request)
+    {
+        // Even a request that is rejected shows that the predecessor is alive, so it postpones a takeover.
+        if (table.Predecessor == candidate)
+        {
+            membership.RenewPredecessorLease();
+        }
+
+        if (!membership.CanGrantLeaseTo(candidate))
+        {
+            node.Send(candidate, new Notified(request.Number, null));
+            return;
+        }
+
+        // A joining node must claim exactly what this node gives up. With a larger claim, some keys would have two
+        // owners. With a smaller one, some would have none, and their next owner would not know that they are here.
+        if (request.IsJoining && range.Owns(candidate.Id) && request.RangeStart != range.Start)
+        {
+            node.Send(candidate, membership.Describe(request.Number));
+            return;
+        }
+
+        // A predecessor inside the claimed range keeps its part. The candidate learns about it from the response and
+        // tries again with a smaller range.
+        var current = table.Predecessor;
+        var claimsTooMuch = current is not null && current.Id.IsBetween(request.RangeStart, candidate.Id);
+        if (candidate != current && candidate != Self && !claimsTooMuch)
+        {
+            if (current is null || candidate.Id.IsBetween(current.Id, Self.Id))
+            {
+                AdoptPredecessor(candidate);
+            }
+            else
+            {
+                ReplacePredecessorIfFailed(current, candidate);
+            }
+        }
+
+        node.Send(candidate, new Notified(request.Number, table.Predecessor));
+    }
+
+    private void ReplacePredecessorIfFailed(NodeRef current, NodeRef candidate) =>
+        questions.Ask(
+            current,
+            number => new Ping(number),
+            reply =>
+            {
+                if (reply is null && table.Predecessor is null && !membership.IsHandingOver)
+                {
+                    AdoptPredecessor(candidate);
+                    node.Send(candidate, new LookBehind());
+                }
+            }
+        );
+
+    private void AdoptPredecessor(NodeRef predecessor)
+    {
+        membership.SetPredecessor(predecessor);
+        if (membership.FallBackToPredecessor())
+        {
+            Notify();
+        }
+    }
+
+    /// <summary>Refreshes the next entry of the finger table. Runs periodically.</summary>
+    /// <remarks>
+    /// Most of the m fingers point to the same few nodes. Fingers that start before the successor need no lookup, and
+    /// one lookup sets all consecutive fingers that start before the node it finds.
+    /// </remarks>
+    public void FixFingers()
+    {
+        if (table.Successors.Count == 0)
+        {
+            return;
+        }
+
+        var fingers = table.Fingers.Count;
+        var index = SetFingersUpTo(table.Successor, _nextFinger);
+        if (index == fingers)
+        {
+            index = Math.Min(SetFingersUpTo(table.Successor, 0), fingers - 1);
+        }
+
+        _nextFinger = index + 1;
+        FindSuccessor(FingerStart(index), found =>
+        {
+            if (found.Owner is { } owner)
+            {
+                table.SetFinger(index, owner);
+                _nextFinger = SetFingersUpTo(owner, index + 1);
+            }
+        });
+    }
+
+    /// <summary>Points consecutive fingers at a node until one starts after it, and returns that one's index.</summary>
+    private int SetFingersUpTo(NodeRef target, int index)
+    {
+        while (index < table.Fingers.Count && FingerStart(index).IsIn(Self.Id, target.Id))
+        {
+            table.SetFinger(index++, target);
+        }
+
+        return index;
+    }
+
+    /// <summary>Clears the predecessor if it has failed. Runs periodically.</summary>
+    /// <remarks>A predecessor that still renews its lease is alive and needs no ping.</remarks>
+    public void CheckPredecessor()
+    {
+        if (
+            membership.IsOnRing
+            && table.Predecessor is { } predecessor
+            && !membership.MayHoldLease(predecessor)
+            && !membership.IsClassic(predecessor)
+        )
+        {
+            questions.Ask(predecessor, number => new Ping(number), _ => { });
+        }
+    }
+
+    /// <summary>Looks for a closer successor through nodes that were lost earlier. Runs periodically.</summary>
+    /// <remarks>
+    /// This is not part of either paper. It merges the separate rings that a network partition leaves behind. It also
+    /// searches through this node's own host, which reconnects virtual nodes whose neighbors have all failed.
+    /// </remarks>
+    public void MergeRings()
+    {
+        if (!membership.IsOnRing || node.Options.TableIsGiven)
+        {
+            return;
+        }
+
+        foreach (var address in membership.LostAddresses.Next(AddressesPerMerge))
+        {
+            FindSuccessorThrough(address);
+        }
+
+        FindSuccessorThrough(Self.Address);
+    }
+
+    private void FindSuccessorThrough(string address) => new Lookup(node, questions, FingerStart(0), found =>
+        {
+            // A response alone is not enough to forget the address. It may lead to a ring that is still separate.
+            if (found.Owner == table.Successor)
+            {
+                membership.LostAddresses.Remove(address);
+            }
+
+            AdoptSuccessorIfCloser(found.Owner);
+        }).StartAt(address);
+
+    /// <summary>Finds a new successor after every node of the successor list has failed.</summary>
+    private void ReconnectThroughFingers()
+    {
+        if (table.Known().Count == 0)
+        {
+            membership.OwnRingIfAlone();
+            return;
+        }
+
+        _isStabilizing = true;
+        new Lookup(node, questions, FingerStart(0), found =>
+        {
+            _isStabilizing = false;
+            AdoptSuccessorIfCloser(found.Owner);
+            membership.OwnRingIfAlone();
+        }).StartHere(new Step(0, Owns: false, null, table.Known(), []));
+    }
+
+    /// <summary>Makes a node the successor if it is closer than the current one and responds.</summary>
+    public void AdoptSuccessorIfCloser(NodeRef? candidate)
+    {
+        if (candidate is null || !candidate.Id.IsBetween(Self.Id, table.Successor.Id))
+        {
+            return;
+        }
+
+        GetNeighbors(candidate, neighbors =>
+        {
+            if (neighbors is not null)
+            {
+                range.EndOwningEverything();
+                membership.SetSuccessors(candidate, neighbors.Successors);
+                Notify();
+            }
+        });
+    }
+
+    private void GetNeighbors(NodeRef other, Action<Neighbours?> then) =>
+        questions.Ask(other, number => new AskNeighbours(number), reply => then(reply as Neighbours));
+
+    private RingId FingerStart(int index) => node.Options.Space.FingerStart(Self.Id, index);
+}

@@ -1,0 +1,99 @@
+using Ordo.Primitives;
+
+namespace Ordo.Chord.Core.Keys;
+
+/// <summary>The part of a node's range that is known to have no other owner: (<see cref="Start"/>, self].</summary>
+/// <remarks>
+/// A range grows in two ways. A predecessor may hand its range over, which proves that it has left. Or a node adopts a
+/// more distant predecessor and assumes that the nodes in between have failed. That assumption is good enough for
+/// routing, but those nodes may only be unreachable. The assumed part therefore stays unconfirmed until its owners hand
+/// it over or have been absent for <see cref="ConfirmationDelay"/>. A leaving node uses this class to decide whether it
+/// is the last node of the ring.
+/// </remarks>
+internal sealed class ConfirmedRange(NodeContext node)
+{
+    /// <summary>How long unreachable nodes are assumed to be still running.</summary>
+    private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromMinutes(1);
+
+    /// <summary>The nodes that have started to join inside the range and have not been given their part yet.</summary>
+    private readonly HashSet<RingId> _joiners = [];
+
+    /// <summary>The exclusive start of the node's complete range.</summary>
+    private RingId _rangeStart = node.Self.Id;
+
+    private Instant _confirmAt = Instant.Never;
+
+    /// <summary>The exclusive start of the confirmed part. It never lies before the start of the range.</summary>
+    public RingId Start { get; private set; } = node.Self.Id;
+
+    public bool IsWholeRing => Start == node.Self.Id;
+
+    /// <summary>The exclusive start of the part that contains no other node, not even one that is joining.</summary>
+    public RingId StartAfterJoiners()
+    {
+        var start = Start;
+        foreach (var joiner in _joiners)
+        {
+            start = Shorter(start, joiner);
+        }
+
+        return start;
+    }
+
+    /// <summary>Follows a change of the range. The confirmed part shrinks with the range, but does not grow.</summary>
+    public void OnRangeMoved(RingId rangeStart)
+    {
+        if (IsShorter(_rangeStart, rangeStart))
+        {
+            PostponeConfirmation();
+        }
+
+        _rangeStart = rangeStart;
+        _joiners.RemoveWhere(joiner => !joiner.IsBetween(rangeStart, node.Self.Id));
+        Start = Shorter(Start, rangeStart);
+    }
+
+    /// <summary>Sets the confirmed part to what a successor or the registry has reported.</summary>
+    public void Reset(RingId start)
+    {
+        Start = Shorter(start, _rangeStart);
+        PostponeConfirmation();
+    }
+
+    /// <summary>Records a joining node. It may consider itself a member before this node has accepted it.</summary>
+    public void OnJoining(RingId joiner)
+    {
+        if (joiner.IsBetween(_rangeStart, node.Self.Id) && _joiners.Count < ChordOptions.MaxJoiners)
+        {
+            _joiners.Add(joiner);
+            PostponeConfirmation();
+        }
+    }
+
+    /// <summary>Adds the confirmed part of a node that has left, unless a gap would remain between the two.</summary>
+    public void OnHandedOver(RingId leaver, RingId leaverStart)
+    {
+        _joiners.Remove(leaver);
+        if (leaver == Start && IsShorter(Start, leaverStart))
+        {
+            Start = Shorter(leaverStart, _rangeStart);
+        }
+    }
+
+    /// <summary>Confirms the complete range if it has neither grown nor been joined for a long time.</summary>
+    public void ConfirmIfStable()
+    {
+        if (node.Now > _confirmAt)
+        {
+            Start = _rangeStart;
+            _joiners.Clear();
+        }
+    }
+
+    private void PostponeConfirmation() => _confirmAt = node.Now + ConfirmationDelay;
+
+    /// <summary>Compares two ranges that end at this node, given their starts.</summary>
+    private bool IsShorter(RingId start, RingId otherStart) => start.IsBetween(otherStart, node.Self.Id);
+
+    private RingId Shorter(RingId start, RingId otherStart) => IsShorter(start, otherStart) ? start : otherStart;
+}

@@ -1,0 +1,373 @@
+using Ordo.Chord.Core.Keys;
+using Ordo.Chord.Core.Messages;
+using Ordo.Chord.Core.Routing;
+using Ordo.Primitives;
+
+namespace Ordo.Chord.Core.Maintenance;
+
+/// <summary>The stages of a node's life.</summary>
+internal enum Standing
+{
+    /// <summary>The node has not started to join a ring.</summary>
+    Outside,
+
+    /// <summary>The node is looking for its successor or copying the keys of its future range.</summary>
+    Joining,
+
+    /// <summary>The node is part of the ring.</summary>
+    Member,
+
+    /// <summary>The node accepts no more writes and is handing its keys over.</summary>
+    Leaving,
+
+    /// <summary>The node has left the ring.</summary>
+    Gone,
+}
+
+/// <summary>A node's position in the ring: its neighbors, its range, and the lease of its predecessor.</summary>
+/// <remarks>
+/// This class keeps the routing table and the key range consistent with each other. It sends no messages.
+/// <see cref="ChordProtocol"/> and <see cref="Departure"/> decide what changes.
+/// </remarks>
+internal sealed class Membership(NodeContext node, RoutingTable table, KeyRange range)
+{
+    /// <summary>
+    /// For how many rounds a node without a lease grants none. The limit matters when every lease in the ring has
+    /// expired, because some node then has to grant the first one.
+    /// </summary>
+    private const int MaxRoundsWithoutLease = 4;
+
+    private const int MaxLostAddresses = 16;
+
+    /// <summary>The nodes in the registry's latest table.</summary>
+    private readonly HashSet<NodeRef> _registered = [];
+
+    /// <summary>Nodes that have just failed or left, which the registry may still list.</summary>
+    private readonly HashSet<NodeRef> _recentlyRemoved = [];
+
+    private Instant _recentlyRemovedUntil = Instant.Never;
+    private Instant _predecessorLeaseStart = Instant.Never;
+    private Instant _lastMessage = Instant.Never;
+    private int _roundsWithoutLease;
+
+    public Standing Standing { get; set; } = Standing.Outside;
+
+    public bool IsOnRing => Standing is Standing.Member or Standing.Leaving;
+
+    /// <summary>Whether a successor or the registry has accepted this node, or it is the only node.</summary>
+    public bool IsAccepted { get; set; }
+
+    /// <summary>Whether this node has entered the ring, but may still lack keys that its successor wrote.</summary>
+    public bool IsJoining { get; set; }
+
+    /// <summary>Increases whenever the successor list changes.</summary>
+    public int Changes { get; private set; }
+
+    /// <summary>The addresses of nodes that speak only the classic protocol, which has no leases or replicas.</summary>
+    public HashSet<string> Classic { get; } = [];
+
+    /// <summary>Addresses that may lead to parts of the ring that this node has lost contact with.</summary>
+    public Remembered LostAddresses { get; } = new(MaxLostAddresses);
+
+    /// <summary>Whether this node has offered its range to a successor, which may already be serving it.</summary>
+    public bool IsHandingOver { get; set; }
+
+    /// <summary>The node that has accepted this node's range, or null.</summary>
+    public NodeRef? Heir { get; private set; }
+
+    /// <summary>Whether this node may serve reads in its range.</summary>
+    public bool MayRead => IsOnRing && range.HasLease && !IsHandingOver;
+
+    /// <summary>Whether this node may serve writes in its range.</summary>
+    public bool MayWrite => MayRead && Standing == Standing.Member;
+
+    public bool IsClassic(NodeRef other) => Classic.Contains(other.Address);
+
+    /// <summary>Starts a new ring that consists of this node.</summary>
+    public void Create()
+    {
+        Standing = Standing.Member;
+        IsAccepted = true;
+        range.OwnEverything();
+        Changes++;
+    }
+
+    /// <summary>Takes a position in a ring whose routing tables were computed in advance.</summary>
+    public void Place(NodeRef? predecessor, IReadOnlyList<NodeRef> successors, IReadOnlyList<NodeRef> fingers)
+    {
+        Create();
+        if (predecessor is null)
+        {
+            return;
+        }
+
+        SetPredecessor(predecessor);
+        SetSuccessors(null, successors);
+        for (var i = 0; i < fingers.Count; i++)
+        {
+            table.SetFinger(i, fingers[i]);
+        }
+    }
+
+    /// <summary>Takes the position that a join has found. The successor has yet to accept it.</summary>
+    /// <param name="neighbors">The successor's neighbors and range. This node takes the first part of it.</param>
+    public void Enter(NodeRef successor, Neighbours neighbors)
+    {
+        Standing = IsOnRing ? Standing : Standing.Member;
+        IsAccepted = false;
+        IsJoining = true;
+        table.Predecessor = neighbors.Predecessor == node.Self ? null : neighbors.Predecessor;
+        RenewPredecessorLease();
+        SetSuccessors(successor, neighbors.Successors);
+        range.EndOwningEverything();
+        range.MoveStart(neighbors.RangeStart);
+
+        // What the successor had not confirmed stays unconfirmed, either here or in the part that the successor keeps.
+        var isInConfirmedPart = node.Self.Id.IsIn(neighbors.ConfirmedStart, successor.Id);
+        range.Confirmed.Reset(isInConfirmedPart ? neighbors.ConfirmedStart : neighbors.RangeStart);
+    }
+
+    /// <summary>Describes this node's position to another node.</summary>
+    public Neighbours Describe(ulong requestNumber) =>
+        new(requestNumber, table.Predecessor, range.Start, range.Confirmed.Start, [.. table.Successors]);
+
+    /// <summary>Takes the neighbors and fingers from the registry's table.</summary>
+    /// <param name="predecessor">The predecessor according to the registry, or null if this node is alone.</param>
+    /// <param name="others">The other nodes, in any order.</param>
+    /// <param name="unreachable">Further registered nodes that have never responded.</param>
+    public void Install(NodeRef? predecessor, IReadOnlyList<NodeRef> others, IReadOnlyCollection<NodeRef> unreachable)
+    {
+        IsAccepted = true;
+        if (_recentlyRemovedUntil < node.Now)
+        {
+            _recentlyRemoved.Clear();
+        }
+
+        _registered.Clear();
+        _registered.UnionWith(others);
+        _registered.UnionWith(unreachable);
+
+        var live = SortClockwise(others);
+        live.RemoveAll(_recentlyRemoved.Contains);
+        SetSuccessors(null, live);
+        for (var i = 0; i < table.Fingers.Count; i++)
+        {
+            var start = node.Options.Space.FingerStart(node.Self.Id, i);
+            table.SetFinger(i, live.Find(other => start.IsIn(node.Self.Id, other.Id)) ?? node.Self);
+        }
+
+        if (predecessor is not null && predecessor != node.Self && !_recentlyRemoved.Contains(predecessor))
+        {
+            // The registry knows every node, so no node lies between the predecessor and this one.
+            SetPredecessor(predecessor);
+            range.Confirmed.Reset(predecessor.Id);
+            FallBackToPredecessor();
+        }
+        else if (live.Count > 0)
+        {
+            SetPredecessor(live[^1]);
+        }
+        else
+        {
+            table.Predecessor = null;
+            OwnRingIfAlone();
+        }
+    }
+
+    /// <summary>Sets the predecessor. This node's range then starts at the predecessor's ID.</summary>
+    public void SetPredecessor(NodeRef predecessor)
+    {
+        if (table.Predecessor != predecessor)
+        {
+            table.Predecessor = predecessor;
+            RenewPredecessorLease();
+            range.EndOwningEverything();
+            range.MoveStart(predecessor.Id);
+        }
+    }
+
+    public void SetSuccessors(NodeRef? first, IReadOnlyList<NodeRef> following)
+    {
+        if (table.SetSuccessors(first, following))
+        {
+            Changes++;
+        }
+    }
+
+    /// <summary>
+    /// Uses the predecessor as the successor if no other is known. That is correct in a ring of two nodes. In a larger
+    /// ring, stabilization walks backward from there to the real successor.
+    /// </summary>
+    /// <returns>Whether the successor changed.</returns>
+    public bool FallBackToPredecessor()
+    {
+        if (table.Successors.Count > 0 || table.Predecessor is not { } predecessor)
+        {
+            return false;
+        }
+
+        SetSuccessors(predecessor, []);
+        return true;
+    }
+
+    /// <summary>Records that a stabilization interval has passed, and confirms a range that is stable.</summary>
+    public void CountRound()
+    {
+        _roundsWithoutLease = range.HasLease ? 0 : _roundsWithoutLease + 1;
+
+        // A leaving node must not become the last node merely by waiting.
+        if (Standing == Standing.Member)
+        {
+            range.Confirmed.ConfirmIfStable();
+        }
+    }
+
+    public void OnMessageReceived() => _lastMessage = node.Now;
+
+    /// <summary>Whether this node knows enough about its own range to confirm the range that precedes it.</summary>
+    public bool CanGrantLeaseTo(NodeRef candidate)
+    {
+        // Without a lease of its own, this node may have been replaced by its successor.
+        var mayBeReplaced =
+            !node.Options.TableIsGiven && !range.HasLease && _roundsWithoutLease < MaxRoundsWithoutLease;
+        if (!IsAccepted || mayBeReplaced)
+        {
+            return false;
+        }
+
+        // A new predecessor changes the range. That is unsafe once the range has been offered to the successor. It is
+        // also unsafe while this node may lack writes, because the new owner would ask this node for them.
+        var mayLackWrites = range.Owns(candidate.Id) && !range.IsAllSettled;
+        return candidate == table.Predecessor || (!IsHandingOver && !mayLackWrites);
+    }
+
+    public void RenewPredecessorLease() => _predecessorLeaseStart = node.Now;
+
+    /// <summary>Whether a node is the predecessor and may still rely on a lease from this node.</summary>
+    public bool MayHoldLease(NodeRef other) =>
+        table.Predecessor == other && node.Now <= _predecessorLeaseStart + node.Options.Lease;
+
+    /// <summary>Ends the predecessor's lease early because that node has reported that it is not in a ring.</summary>
+    public void OnNotOnRing(NodeRef other)
+    {
+        if (table.Predecessor == other)
+        {
+            _predecessorLeaseStart = Instant.Never;
+        }
+    }
+
+    /// <summary>Removes a node that did not respond. If it is alive, stabilization adds it again.</summary>
+    /// <remarks>A predecessor stays the predecessor until its lease has expired.</remarks>
+    public void OnUnresponsive(NodeRef other)
+    {
+        var mayHoldLease = MayHoldLease(other);
+        if (other == table.Successor)
+        {
+            range.LoseSuccessor();
+        }
+
+        if (!table.Forget(other))
+        {
+            return;
+        }
+
+        if (mayHoldLease)
+        {
+            table.Predecessor = other;
+        }
+
+        Changes++;
+        LostAddresses.Add(other.Address);
+        IgnoreInRegistry(other);
+        OwnRingIfAlone();
+    }
+
+    /// <summary>Removes the nodes at an address whose connection broke, without waiting for their leases.</summary>
+    /// <returns>Whether any node was removed.</returns>
+    public bool OnConnectionLost(string address)
+    {
+        var lost = new List<NodeRef>(table.Known());
+        lost.RemoveAll(known => known.Address != address);
+        if (table.Predecessor is { } predecessor && predecessor.Address == address)
+        {
+            _predecessorLeaseStart = Instant.Never;
+            lost.Add(predecessor);
+        }
+
+        lost.ForEach(OnUnresponsive);
+        return lost.Count > 0;
+    }
+
+    /// <summary>Extends this node's range over the range of a leaving node, if the two are adjacent.</summary>
+    public void TakeOverRange(NodeRef leaver, Leaving leaving)
+    {
+        var isAdjacent = table.Predecessor is { } predecessor ? predecessor == leaver : !range.Owns(leaver.Id);
+        if (isAdjacent)
+        {
+            // The leaving node's predecessor may hold a lease from it, which this node must now honor.
+            var isOnlyOtherNode = leaving.Predecessor == node.Self;
+            table.Predecessor = isOnlyOtherNode ? null : leaving.Predecessor;
+            RenewPredecessorLease();
+            range.MoveStart(isOnlyOtherNode ? node.Self.Id : leaving.RangeStart);
+        }
+
+        // This also applies if the range had already grown because the leaving node was presumed dead.
+        range.Confirmed.OnHandedOver(leaver.Id, leaving.ConfirmedStart);
+    }
+
+    /// <summary>Replaces a node that has left with its successors.</summary>
+    public void OnLeft(NodeRef leaver, IReadOnlyList<NodeRef> itsSuccessors)
+    {
+        table.Forget(leaver);
+        table.SetSuccessors(null, SortClockwise([.. table.Successors, .. itsSuccessors]));
+        Changes++;
+        _registered.Remove(leaver);
+        IgnoreInRegistry(leaver);
+        OwnRingIfAlone();
+    }
+
+    /// <summary>Records the node that has accepted this node's range. Operations are forwarded to it.</summary>
+    public void SetHeir(NodeRef heir)
+    {
+        Heir = heir;
+        Changes++;
+    }
+
+    /// <summary>Takes over the whole ring if no other node is known any more.</summary>
+    public void OwnRingIfAlone()
+    {
+        // If the registry lists other nodes and messages arrived recently, the fault is probably at this node.
+        var othersMayBeAlive = _registered.Count > 0 && node.Now <= _lastMessage + (node.Options.OperationTimeout * 2);
+        if (!IsOnRing || !table.IsAlone || table.Known().Count > 0 || othersMayBeAlive)
+        {
+            return;
+        }
+
+        if (Standing == Standing.Leaving && !range.Confirmed.IsWholeRing)
+        {
+            // A leaving node keeps looking for a node that takes its keys.
+            return;
+        }
+
+        IsAccepted = true;
+        range.OwnEverything();
+    }
+
+    private void IgnoreInRegistry(NodeRef removed)
+    {
+        if (node.Options.TableIsGiven)
+        {
+            _recentlyRemoved.Add(removed);
+            _recentlyRemovedUntil = node.Now + (node.Options.StabilizeInterval * 4);
+        }
+    }
+
+    /// <summary>Sorts nodes by their clockwise distance from this node, without duplicates or this node.</summary>
+    private List<NodeRef> SortClockwise(IReadOnlyList<NodeRef> others)
+    {
+        var nodes = new List<NodeRef>(new HashSet<NodeRef>(others));
+        nodes.Remove(node.Self);
+        nodes.Sort((left, right) => (left.Id - node.Self.Id).CompareTo(right.Id - node.Self.Id));
+        return nodes;
+    }
+}

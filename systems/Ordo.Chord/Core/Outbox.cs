@@ -1,0 +1,28 @@
+using Ordo.Chord.Core.Messages;
+
+namespace Ordo.Chord.Core;
+
+internal readonly record struct Envelope(NodeRef From, NodeRef To, RingMessage Message);
+
+/// <summary>What a node wants done: its shell takes it after every call, in order.</summary>
+internal sealed class Outbox
+{
+    private readonly List<Envelope> _messages = [];
+    private readonly List<Outcome> _outcomes = [];
+
+    /// <summary>What is to be sent. Messages to a node arrive in order or not at all.</summary>
+    public IReadOnlyList<Envelope> Messages => _messages;
+
+    /// <summary>The ends of operations that were submitted here.</summary>
+    public IReadOnlyList<Outcome> Outcomes => _outcomes;
+
+    public void Clear()
+    {
+        _messages.Clear();
+        _outcomes.Clear();
+    }
+
+    public void Send(NodeRef from, NodeRef to, RingMessage message) => _messages.Add(new Envelope(from, to, message));
+
+    public void End(Outcome outcome) => _outcomes.Add(outcome);
+}

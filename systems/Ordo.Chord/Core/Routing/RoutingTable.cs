@@ -1,0 +1,125 @@
+namespace Ordo.Chord.Core.Routing;
+
+/// <summary>A node's predecessor, successor list and finger table.</summary>
+internal sealed class RoutingTable(ChordOptions options, NodeRef self)
+{
+    private readonly NodeRef?[] _fingers = new NodeRef?[options.Space.Bits];
+    private List<NodeRef> _successors = [];
+    private List<NodeRef>? _known;
+
+    /// <summary>The previous node on the ring, or null if it is unknown.</summary>
+    public NodeRef? Predecessor { get; set; }
+
+    /// <summary>The next nodes on the ring, in clockwise order. The list never contains this node.</summary>
+    public IReadOnlyList<NodeRef> Successors => _successors;
+
+    /// <summary>The next node on the ring, or this node if it knows no other.</summary>
+    public NodeRef Successor => _successors.Count > 0 ? _successors[0] : self;
+
+    /// <summary>
+    /// Finger i is the first node at least 2^i after this one. It is null if that node is unknown or is this node.
+    /// </summary>
+    public IReadOnlyList<NodeRef?> Fingers => _fingers;
+
+    public bool IsAlone => _successors.Count == 0 && Predecessor is null;
+
+    /// <summary>Replaces the successor list. It ends before the first node that is out of clockwise order.</summary>
+    /// <returns>Whether the list changed.</returns>
+    public bool SetSuccessors(NodeRef? first, IReadOnlyList<NodeRef> following)
+    {
+        var successors = new List<NodeRef>(following.Count + 1);
+        if (first is not null && first.Id != self.Id)
+        {
+            successors.Add(first);
+        }
+
+        for (var i = 0; i < following.Count && successors.Count < options.Successors; i++)
+        {
+            var last = successors.Count > 0 ? successors[^1] : self;
+            if (!following[i].Id.IsBetween(last.Id, self.Id))
+            {
+                break;
+            }
+
+            successors.Add(following[i]);
+        }
+
+        if (HasSuccessors(successors))
+        {
+            return false;
+        }
+
+        _successors = successors;
+        _known = null;
+        return true;
+    }
+
+    public void SetFinger(int index, NodeRef node)
+    {
+        var finger = node == self ? null : node;
+        if (_fingers[index] != finger)
+        {
+            _fingers[index] = finger;
+            _known = null;
+        }
+    }
+
+    /// <summary>Removes a node from every part of the table.</summary>
+    /// <returns>Whether the table contained the node.</returns>
+    public bool Forget(NodeRef node)
+    {
+        var wasKnown = _successors.Remove(node);
+        for (var i = 0; i < _fingers.Length; i++)
+        {
+            if (_fingers[i] == node)
+            {
+                _fingers[i] = null;
+                wasKnown = true;
+            }
+        }
+
+        if (Predecessor == node)
+        {
+            Predecessor = null;
+            wasKnown = true;
+        }
+
+        _known = null;
+        return wasKnown;
+    }
+
+    /// <summary>Returns the successors and fingers in clockwise order, with one node for each ID.</summary>
+    public IReadOnlyList<NodeRef> Known()
+    {
+        if (_known is not null)
+        {
+            return _known;
+        }
+
+        var known = new List<NodeRef>(_successors);
+        NodeRef? previous = null;
+        foreach (var finger in _fingers)
+        {
+            if (finger is not null && finger != previous && !known.Exists(other => other.Id == finger.Id))
+            {
+                known.Add(finger);
+            }
+
+            previous = finger;
+        }
+
+        known.Sort((left, right) => (left.Id - self.Id).CompareTo(right.Id - self.Id));
+        return _known = known;
+    }
+
+    private bool HasSuccessors(List<NodeRef> successors)
+    {
+        var isSame = successors.Count == _successors.Count;
+        for (var i = 0; isSame && i < successors.Count; i++)
+        {
+            isSame = successors[i] == _successors[i];
+        }
+
+        return isSame;
+    }
+}

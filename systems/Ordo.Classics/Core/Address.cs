@@ -1,0 +1,16 @@
+namespace Ordo.Classics.Core;
+
+/// <summary>The sender or receiver of a message: a configured node, or one request of a client.</summary>
+/// <param name="Number">The node's number, or a number that the host assigned to the request.</param>
+/// <param name="IsClient">Whether this is a client request. Such an address is valid until the node restarts.</param>
+internal readonly record struct Address(long Number, bool IsClient)
+{
+    /// <summary>The receiver of messages for the node's own host. Client requests are numbered from 1.</summary>
+    public static Address Host => Client(0);
+
+    public static Address Node(int number) => new(number, IsClient: false);
+
+    public static Address Client(long number) => new(number, IsClient: true);
+
+    public override string ToString() => IsClient ? $"client {Number}" : $"node {Number}";
+}

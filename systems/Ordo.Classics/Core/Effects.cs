@@ -1,0 +1,47 @@
+namespace Ordo.Classics.Core;
+
+/// <summary>Collects what a node wants done after a batch of inputs.</summary>
+/// <remarks>
+/// The host makes all records of a batch durable, atomically, before it sends any message of that batch.
+/// A node can thus persist a change and acknowledge it in the same step. The acknowledgment never leaves before the
+/// change is on disk.
+/// </remarks>
+internal sealed class Effects<TMessage>
+{
+    private readonly List<byte[]> _records = [];
+    private readonly List<(Address To, TMessage Message)> _messages = [];
+    private readonly List<string> _lines = [];
+
+    public IReadOnlyList<byte[]> Records => _records;
+
+    /// <summary>Whether <see cref="Records"/> replace all earlier records.</summary>
+    public bool ReplacesRecords { get; private set; }
+
+    public IReadOnlyList<(Address To, TMessage Message)> Messages => _messages;
+
+    public IReadOnlyList<string> Lines => _lines;
+
+    /// <summary>Appends a record. The node gets its records back, in order, when it restarts.</summary>
+    public void Persist(byte[] record) => _records.Add(record);
+
+    /// <summary>Replaces all earlier records, which keeps the journal of a node with little state small.</summary>
+    public void PersistSnapshot(params IEnumerable<byte[]> records)
+    {
+        ReplacesRecords = true;
+        _records.Clear();
+        _records.AddRange(records);
+    }
+
+    public void Send(Address to, TMessage message) => _messages.Add((to, message));
+
+    /// <summary>Prints a line on the console, once the records of the batch are durable.</summary>
+    public void Print(string line) => _lines.Add(line);
+
+    public void Clear()
+    {
+        ReplacesRecords = false;
+        _records.Clear();
+        _messages.Clear();
+        _lines.Clear();
+    }
+}

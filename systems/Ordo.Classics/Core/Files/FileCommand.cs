@@ -1,0 +1,40 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace Ordo.Classics.Core.Files;
+
+/// <summary>A client's command.</summary>
+/// <param name="Operation"><c>create</c>, <c>delete</c>, <c>read</c> or <c>append</c>.</param>
+/// <param name="File">The name of the file.</param>
+/// <param name="Text">The text to append. It is empty for the other operations.</param>
+internal sealed record FileCommand(string Operation, string File, string Text)
+{
+    /// <summary>The maximum length of a command, in characters.</summary>
+    public const int MaxLength = 48 * 1024;
+
+    private static readonly char[] AsciiWhitespace = [' ', '\t', '\n', '\r', '\v', '\f'];
+
+    /// <summary>Whether the command is a transaction, which the leader must order.</summary>
+    public bool IsChange => Operation != "read";
+
+    public int Length => Operation.Length + File.Length + Text.Length;
+
+    /// <summary>Parses a command line. The words of the text are joined by single spaces.</summary>
+    /// <remarks>
+    /// Bytes that are not UTF-8 arrive as the replacement character. They are rejected, because different names would
+    /// otherwise denote the same file.
+    /// </remarks>
+    public static bool TryParse(string line, [NotNullWhen(true)] out FileCommand? command)
+    {
+        var isValid = line.Length <= MaxLength && !line.Contains('\uFFFD');
+        var words = isValid ? line.Split(AsciiWhitespace, StringSplitOptions.RemoveEmptyEntries) : [];
+        command = words switch
+        {
+            ["create" or "delete" or "read", var file] => new FileCommand(words[0], file, ""),
+            ["append", var file, _, ..] => new FileCommand("append", file, string.Join(' ', words.AsSpan(2))),
+            _ => null,
+        };
+        return command is not null;
+    }
+
+    public override string ToString() => Text.Length == 0 ? $"{Operation} {File}" : $"{Operation} {File} {Text}";
+}

@@ -1,0 +1,298 @@
+using Ordo.Primitives;
+
+namespace Ordo.Classics.Core.Files;
+
+/// <summary>The configuration of one <see cref="FilesNode"/>.</summary>
+/// <param name="Self">The number of this server.</param>
+/// <param name="Servers">The numbers of all servers.</param>
+/// <param name="FirstId">
+/// A large random number, drawn at every start. Request IDs and session IDs count up from it, so they differ from those
+/// of other servers and of earlier runs without being stored.
+/// </param>
+/// <param name="Token">The server's <see cref="NodeContext.Token"/>. No other number may reveal it.</param>
+internal sealed record FilesNodeOptions(int Self, IReadOnlyList<int> Servers, long FirstId, long Token)
+{
+    /// <summary>How much history the leader sends to a follower before the follower must confirm the receipt.</summary>
+    public int ReplayWindowBytes { get; init; } = 256 * 1024;
+}
+
+/// <summary>
+/// One server of the replicated file system. It starts the Zab roles that the <see cref="BullyElection"/> calls for,
+/// applies committed transactions to the files, and answers clients.
+/// </summary>
+internal sealed class FilesNode : INode<Message>
+{
+    /// <summary>How long a change waits for its commit. Clients expect a response within five seconds.</summary>
+    public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(4);
+
+    public const int MaxPendingRequests = 1024;
+
+    private readonly FilesNodeOptions _options;
+    private readonly NodeContext _context;
+    private readonly History _history;
+    private readonly BullyElection _election;
+
+    /// <summary>The changes that wait for their commit, by request ID. The oldest comes first.</summary>
+    private readonly SortedList<long, PendingRequest> _pending = [];
+
+    private ZabLeader? _leader;
+    private ZabFollower? _follower;
+    private FileSystem _files = new();
+    private int _appliedCount;
+
+    /// <summary>The <see cref="History.ReplacementCount"/> of the history that the files were built from.</summary>
+    private int? _appliedReplacementCount;
+    private long _nextId;
+
+    public FilesNode(FilesNodeOptions options, IReadOnlyList<byte[]> records)
+    {
+        _options = options;
+        _context = new NodeContext(options.Self, options.Servers, options.Token);
+        _history = new History(_context, records);
+        _election = new BullyElection(_context, _history);
+        _nextId = options.FirstId + 1;
+    }
+
+    /// <summary>Whether this server can start from a history file.</summary>
+    /// <remarks>
+    /// A history file lacks the epochs that a server has accepted and the proposals that it has acknowledged. It is
+    /// therefore used only by a server that has no such state, and it does not make that server a voter.
+    /// </remarks>
+    public bool CanImport => _history.AcceptedEpoch == 0;
+
+    /// <summary>The contents of a history file for <see cref="Start"/> to import, or null.</summary>
+    public IReadOnlyList<Transaction>? ImportedHistory { private get; set; }
+
+    public Instant NextTick =>
+        Instant.Min(
+            Instant.Min(_election.NextTick, _pending.Count > 0 ? _pending.Values[0].Deadline : Instant.Forever),
+            Instant.Min(_leader?.NextTick ?? Instant.Forever, _follower?.NextTick ?? Instant.Forever)
+        );
+
+    public void Start(Instant now, Effects<Message> effects)
+    {
+        _context.BeginStep(now, effects);
+        if (ImportedHistory is { } imported)
+        {
+            Import(imported);
+        }
+
+        _election.Start();
+        FinishStep();
+    }
+
+    public void Receive(Address from, Message message, Instant now, Effects<Message> effects)
+    {
+        _context.BeginStep(now, effects);
+        if (message is ClientRequest request)
+        {
+            OnClientRequest(from, request.Command);
+        }
+        else
+        {
+            Dispatch((int)from.Number, message);
+        }
+
+        FinishStep();
+    }
+
+    public void OnDisconnected(Address peer, Instant now, Effects<Message> effects)
+    {
+        _context.BeginStep(now, effects);
+        _leader?.OnDisconnected((int)peer.Number);
+        _election.OnDisconnected((int)peer.Number);
+        FinishStep();
+    }
+
+    public void Tick(Instant now, Effects<Message> effects)
+    {
+        _context.BeginStep(now, effects);
+        _election.Tick();
+        _follower?.Tick();
+        if (_leader is not null && _leader.NextTick <= now)
+        {
+            _leader.Tick();
+
+            // The announcement is repeated, so that the two sides of a partition find each other when it ends.
+            foreach (var server in _leader.AbsentServers)
+            {
+                _election.Announce(server);
+            }
+        }
+
+        FailExpiredRequests();
+        FinishStep();
+    }
+
+    private void Import(IReadOnlyList<Transaction> transactions)
+    {
+        if (!CanImport)
+        {
+            throw new InvalidOperationException("A server that has joined a cluster cannot import a history.");
+        }
+
+        _history.BeginReplay(keptCount: 0);
+        foreach (var transaction in transactions)
+        {
+            _history.AppendToReplay(transaction);
+        }
+
+        _history.AdoptReplay(epoch: 0);
+        _history.Commit(transactions.Count);
+        _context.Print($"SERVER: Loaded {transactions.Count} transactions from the given history file.");
+    }
+
+    private void Dispatch(int sender, Message message)
+    {
+        switch (message)
+        {
+            case ElectionMessage electionMessage:
+                _election.Receive(electionMessage);
+                break;
+            case FollowerMessage followerMessage:
+                _leader?.Receive(sender, followerMessage);
+                break;
+            case LeaderMessage leaderMessage when _follower?.Leader == sender:
+                _follower.Receive(leaderMessage);
+                if (message is NewLeaderCommit && _follower is { IsReady: true, FailureReason: null })
+                {
+                    _election.MarkEstablished();
+                    ForwardPendingRequests(_follower);
+                }
+
+                break;
+        }
+    }
+
+    private void FinishStep()
+    {
+        UpdateRoles();
+        while (_context.Loopback.TryDequeue(out var message))
+        {
+            Dispatch(_context.Self, message);
+            UpdateRoles();
+        }
+
+        ApplyCommitted();
+    }
+
+    /// <summary>Starts an election if a role has failed, and replaces the roles if the leader has changed.</summary>
+    private void UpdateRoles()
+    {
+        if (_leader?.ResignationReason is { } resignation)
+        {
+            _context.Print($"LEADER: Resigning, because {resignation}");
+            _election.Start();
+        }
+        else if (_follower?.FailureReason is { } failure)
+        {
+            _context.Print($"FOLLOWER: Leaving leader {_follower.Leader}, because {failure}");
+            _election.Start();
+        }
+
+        if (_election.Leader == _follower?.Leader)
+        {
+            return;
+        }
+
+        _context.Loopback.Clear();
+        _leader =
+            _election.Leader == _context.Self ? new ZabLeader(_context, _history, _options.ReplayWindowBytes) : null;
+        _follower = _election.Announcement is { } winner
+            ? new ZabFollower(_context, _history, winner, sessionId: _nextId++)
+            : null;
+        _follower?.Start();
+    }
+
+    private void OnClientRequest(Address client, FileCommand command)
+    {
+        if (!command.IsChange)
+        {
+            Respond(client, _files.Read(command.File));
+            return;
+        }
+
+        if (_pending.Count >= MaxPendingRequests)
+        {
+            Respond(client, $"    SERVER: ERROR: TOO MANY PENDING COMMANDS, '{command}' NOT COMMITTED\n");
+            return;
+        }
+
+        var request = new PendingRequest(_nextId++, client, command, _context.Now + RequestTimeout);
+        _pending.Add(request.Id, request);
+        if (_follower is { IsReady: true })
+        {
+            Forward(_follower, request);
+        }
+    }
+
+    /// <summary>Sends the waiting changes to a new leader, including those that went to an earlier one.</summary>
+    /// <remarks>
+    /// This cannot apply a change twice. The follower has just adopted the history of an established leader. A request
+    /// from an earlier session is either in that history, or it can never be committed.
+    /// </remarks>
+    private void ForwardPendingRequests(ZabFollower follower)
+    {
+        var loggedIds = _history.Transactions.Skip(_appliedCount).Select(logged => logged.RequestId).ToHashSet();
+        foreach (var request in _pending.Values.Where(request => !loggedIds.Contains(request.Id)))
+        {
+            Forward(follower, request);
+        }
+    }
+
+    private static void Forward(ZabFollower follower, PendingRequest request)
+    {
+        request.WasSent = true;
+        follower.Request(request.Command, request.Id);
+    }
+
+    private void FailExpiredRequests()
+    {
+        while (_pending.Count > 0 && _pending.Values[0] is var request && request.Deadline <= _context.Now)
+        {
+            _pending.RemoveAt(0);
+            Respond(
+                request.Client,
+                request.WasSent
+                    ? $"    SERVER: ERROR: OUTCOME UNKNOWN, '{request.Command}'\n"
+                    : $"    SERVER: ERROR: NO QUORUM, '{request.Command}' NOT COMMITTED\n"
+            );
+        }
+    }
+
+    /// <summary>Brings the files up to date within one step, so a reader never sees a part of a replay.</summary>
+    private void ApplyCommitted()
+    {
+        var isRebuilt = _appliedReplacementCount != _history.ReplacementCount;
+        if (isRebuilt)
+        {
+            _files = new FileSystem();
+            _appliedCount = 0;
+            _appliedReplacementCount = _history.ReplacementCount;
+        }
+        else if (_appliedCount == _history.CommittedCount)
+        {
+            return;
+        }
+
+        var transactions = _history.Transactions.Take(_appliedCount.._history.CommittedCount).ToList();
+        _appliedCount = _history.CommittedCount;
+        _context.Effects.Send(Address.Host, new Applied(transactions, IsWholeHistory: isRebuilt));
+        foreach (var transaction in transactions)
+        {
+            var response = _files.Apply(transaction.Command);
+            if (_pending.Remove(transaction.RequestId, out var request))
+            {
+                Respond(request.Client, response);
+            }
+        }
+    }
+
+    private void Respond(Address client, string text) => _context.Effects.Send(client, new ClientResponse(text));
+
+    private sealed record PendingRequest(long Id, Address Client, FileCommand Command, Instant Deadline)
+    {
+        /// <summary>Whether any leader may have received the request.</summary>
+        public bool WasSent { get; set; }
+    }
+}

@@ -1,0 +1,26 @@
+namespace Ordo.Classics.Core.Files;
+
+/// <summary>A transaction ID. Each leader has an epoch of its own, in which it counts transactions from 0.</summary>
+internal readonly record struct Zxid(long Epoch, long Counter)
+{
+    public static bool operator >(Zxid left, Zxid right) =>
+        left.Epoch != right.Epoch ? left.Epoch > right.Epoch : left.Counter > right.Counter;
+
+    public static bool operator <(Zxid left, Zxid right) => right > left;
+
+    public override string ToString() => $"({Epoch},{Counter})";
+}
+
+/// <summary>A change with its position in the total order.</summary>
+/// <param name="Zxid">The position.</param>
+/// <param name="Command">The change.</param>
+/// <param name="Origin">The server that the client is connected to, or <see cref="Replayed"/>.</param>
+/// <param name="RequestId">Lets that server recognize its request, even among identical commands.</param>
+internal sealed record Transaction(Zxid Zxid, FileCommand Command, int Origin, long RequestId)
+{
+    /// <summary>The origin of a transaction that is replayed from a history.</summary>
+    public const int Replayed = -1;
+
+    /// <summary>Returns the transaction's line in a history file.</summary>
+    public override string ToString() => $"{Command} {Zxid.Epoch} {Zxid.Counter}";
+}

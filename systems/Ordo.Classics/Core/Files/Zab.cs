@@ -1,0 +1,690 @@
+using Ordo.Primitives;
+
+namespace Ordo.Classics.Core.Files;
+
+// Zab, from Junqueira, Reed and Serafini, "Zab: High-performance broadcast for primary-backup systems", DSN 2011.
+//
+// Every server runs a ZabFollower. The winner of the election also runs a ZabLeader, which exchanges the same messages
+// with its own follower as with all others. The protocol has three phases:
+//
+//   1. Discovery.        A quorum of followers promises to accept nothing from before the leader's new epoch.
+//   2. Synchronization.  A quorum adopts the leader's history. The leader is then established.
+//   3. Broadcast.        The leader proposes transactions, and commits each one when a quorum has logged it.
+//
+// A committed transaction is on the disks of a quorum. That quorum overlaps the quorum of every later discovery, so the
+// most recent history in a discovery contains the transaction. In the paper, the leader fetches that history. Here, as
+// in ZooKeeper, the election picks the server that has it, and a leader that finds a more recent history resigns.
+//
+// The paper assumes that disks are never lost. Here, a server with an empty disk does not vote, and a quorum of such
+// servers bootstraps a new cluster only if it finds no server with a history. If one was out of reach, two histories
+// exist. Neither replaces the other, because a follower never discards what it has committed in a cluster.
+//
+// Both roles rely on two guarantees of their host. Messages within a session arrive in order and without gaps, and a
+// message leaves the server only after the records of its step are durable.
+
+/// <summary>The leader role of Zab. An instance serves one attempt to lead, and thus at most one epoch.</summary>
+internal sealed class ZabLeader
+{
+    /// <summary>A leader or follower ends the session after this much silence.</summary>
+    public static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// The timeout during a replay, like ZooKeeper's initLimit. Adopting a long history takes a while, and an
+    /// interrupted replay starts over.
+    /// </summary>
+    public static readonly TimeSpan ReplayTimeout = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>
+    /// How long a quorum of empty servers looks for a server with a history, which is three seconds. It is counted in
+    /// heartbeats, so the time during which this server is paused does not count.
+    /// </summary>
+    private const int BootstrapDelayHeartbeats = 15;
+
+    /// <summary>Further requests are dropped, and their clients get OUTCOME UNKNOWN.</summary>
+    private const int MaxUncommittedTransactions = 16 * 1024;
+
+    /// <summary>The approximate size of a replayed transaction without its command.</summary>
+    private const int TransactionOverheadBytes = 64;
+
+    private readonly NodeContext _context;
+    private readonly History _ownHistory;
+    private readonly int _replayWindowBytes;
+    private readonly SortedDictionary<int, Session> _sessions = [];
+
+    /// <summary>The initial history of the epoch, followed by the proposals of the epoch.</summary>
+    private readonly List<Transaction> _history;
+    private readonly int _initialCount;
+    private readonly Zxid _initialPosition;
+
+    private Phase _phase = Phase.AwaitingQuorum;
+    private long _epoch;
+    private int _committedCount;
+    private long _heartbeatNumber;
+
+    /// <param name="context">The server.</param>
+    /// <param name="ownHistory">The state of this server's follower role.</param>
+    /// <param name="replayWindowBytes">
+    /// How much history is sent to a follower before it must confirm the receipt.
+    /// </param>
+    public ZabLeader(NodeContext context, History ownHistory, int replayWindowBytes)
+    {
+        _context = context;
+        _ownHistory = ownHistory;
+        _replayWindowBytes = replayWindowBytes;
+        _history = [.. ownHistory.Transactions];
+        _initialCount = _history.Count;
+        _initialPosition = ownHistory.Position;
+        _committedCount = ownHistory.CommittedCount;
+        NextTick = context.Now + HeartbeatInterval;
+    }
+
+    private enum Phase
+    {
+        AwaitingQuorum,
+        Discovery,
+        Synchronization,
+        Broadcast,
+    }
+
+    /// <summary>The progress of one follower, in order.</summary>
+    private enum Stage
+    {
+        Connected,
+        AwaitingConfirmation,
+        EpochProposed,
+        EpochAccepted,
+        Replaying,
+        NewLeaderProposed,
+        Synchronized,
+    }
+
+    public Instant NextTick { get; private set; }
+
+    /// <summary>Why this server must stop leading, or null.</summary>
+    public string? ResignationReason { get; private set; }
+
+    /// <summary>The servers that do not follow this leader at the moment.</summary>
+    public IEnumerable<int> AbsentServers => _context.Peers.Where(peer => !_sessions.ContainsKey(peer));
+
+    /// <summary>
+    /// Whether no connected server has ever adopted a history. It is enough to check the leader, because it resigns if
+    /// a more recent history connects.
+    /// </summary>
+    private bool IsNewCluster => _initialPosition.Epoch == 0;
+
+    public void Receive(int server, FollowerMessage message)
+    {
+        if (message is FollowerInfo info)
+        {
+            OnFollowerInfo(server, info);
+            return;
+        }
+
+        if (!_sessions.TryGetValue(server, out var session))
+        {
+            return;
+        }
+
+        session.LastSeenAt = _context.Now;
+        switch (message)
+        {
+            case EpochAcknowledge when session.Stage == Stage.EpochProposed:
+                OnEpochAcknowledge(session);
+                break;
+            case NewLeaderAcknowledge when session.Stage == Stage.NewLeaderProposed:
+                OnNewLeaderAcknowledge(session);
+                break;
+            case TransactionRequest request when session.Stage == Stage.Synchronized && _phase == Phase.Broadcast:
+                Propose(request);
+                break;
+            case TransactionAcknowledge acknowledge when session.Stage == Stage.Synchronized:
+                OnTransactionAcknowledge(session, acknowledge.Transaction.Zxid);
+                break;
+            case HeartbeatAcknowledge acknowledge when acknowledge.Number <= _heartbeatNumber:
+                OnHeartbeatAcknowledge(session, acknowledge.Number);
+                break;
+        }
+    }
+
+    public void OnDisconnected(int server)
+    {
+        if (_sessions.Remove(server, out var session))
+        {
+            _context.Print($"LEADER: Lost connection to server {server}");
+            ResignIfQuorumIsLost(session);
+        }
+    }
+
+    /// <summary>Drops the silent followers and sends a heartbeat to the others.</summary>
+    public void Tick()
+    {
+        NextTick = _context.Now + HeartbeatInterval;
+        _heartbeatNumber++;
+        foreach (var (server, session) in _sessions.ToList())
+        {
+            var timeout = session.Stage is Stage.Replaying or Stage.NewLeaderProposed ? ReplayTimeout : SessionTimeout;
+            if (server != _context.Self && _context.Now - session.LastSeenAt > timeout)
+            {
+                OnDisconnected(server);
+            }
+            else
+            {
+                _context.Send(server, new Heartbeat(_heartbeatNumber));
+            }
+        }
+
+        if (_phase == Phase.AwaitingQuorum)
+        {
+            ProposeEpochToQuorum(); // The bootstrap delay may have ended.
+        }
+    }
+
+    // Phase 1: discovery.
+
+    private void OnFollowerInfo(int server, FollowerInfo info)
+    {
+        if (info.Token != _context.Token)
+        {
+            return; // The message is forged, or it answers an announcement from before this server's restart.
+        }
+
+        OnDisconnected(server); // A new connection ends the previous session.
+        if (!_context.EpochLimit.TryAllow(info.AcceptedEpoch, _ownHistory.HighestEpoch, _context.Now))
+        {
+            _context.Print($"LEADER: Ignoring server {server} for now, because its epoch is too far ahead");
+            return;
+        }
+
+        var session = new Session(server, info, _heartbeatNumber) { LastSeenAt = _context.Now };
+        _sessions[server] = session;
+        _context.Send(server, new LeaderInfo(info.SessionId));
+
+        if (_phase == Phase.AwaitingQuorum)
+        {
+            OnFollowerBeforeQuorum(session);
+        }
+        else if (info.AcceptedEpoch > _epoch)
+        {
+            // That server may never follow this epoch. Accepting its epoch makes the next one high enough for it.
+            _ownHistory.AcceptEpoch(info.AcceptedEpoch);
+            ResignationReason = $"server {server} has accepted the later epoch {info.AcceptedEpoch}";
+        }
+        else if (_phase != Phase.Discovery)
+        {
+            Admit(session);
+        }
+    }
+
+    private void OnFollowerBeforeQuorum(Session session)
+    {
+        if (session.Info.Sender.Position > _initialPosition)
+        {
+            ResignationReason = $"server {session.Server} has a more recent history";
+        }
+        else if (HasConflict(session))
+        {
+            Reject(session);
+        }
+        else if (!CanVote(session))
+        {
+            ReportEmptyFollower(session);
+        }
+        else
+        {
+            ProposeEpochToQuorum();
+            if (_phase == Phase.AwaitingQuorum && IsNewCluster && _sessions.Count == _context.Quorum)
+            {
+                _context.Print(
+                    "LEADER: Waiting before starting a new cluster, in case one of these servers has a history: "
+                        + string.Join(", ", AbsentServers)
+                );
+            }
+        }
+    }
+
+    private void ReportEmptyFollower(Session session)
+    {
+        _context.Print(
+            $"LEADER: Server {session.Server} is new or has lost its data, so it cannot vote until a quorum of servers "
+                + "with data has brought it up to date"
+        );
+        var emptyCount = _sessions.Values.Count(other => !CanVote(other));
+        var serverCount = _context.Peers.Count + 1;
+        if (serverCount - emptyCount < _context.Quorum)
+        {
+            _context.Print(
+                "LEADER: ERROR: Too few servers have data to form a quorum, so changes fail until a manual recovery. "
+                    + "Follow 'Lost data directories' in systems/Ordo.Classics/docs/FILES.md."
+            );
+        }
+    }
+
+    /// <summary>
+    /// A server that has never accepted an epoch may have lost its disk, and with it transactions that it acknowledged.
+    /// It counts only in a new cluster.
+    /// </summary>
+    private bool CanVote(Session session) => IsNewCluster || !session.IsEmpty;
+
+    /// <summary>Whether every server is connected, or a quorum has been connected for the bootstrap delay.</summary>
+    /// <remarks>
+    /// With every heartbeat, this server announces itself to the absent servers. One that has a history answers
+    /// <c>higher_id</c>, which ends this attempt to lead.
+    /// </remarks>
+    private bool MayBootstrap()
+    {
+        var waitedCount = _sessions.Values.Count(session =>
+            _heartbeatNumber - session.OpenedAtHeartbeat >= BootstrapDelayHeartbeats
+        );
+        return !AbsentServers.Any() || waitedCount >= _context.Quorum;
+    }
+
+    /// <summary>Sends NEWEPOCH once a quorum has connected. Every member of that quorum must acknowledge it.</summary>
+    private void ProposeEpochToQuorum()
+    {
+        var quorum = _sessions.Values.Where(CanVote).ToList();
+        if (quorum.Count < _context.Quorum || (IsNewCluster && !MayBootstrap()))
+        {
+            return;
+        }
+
+        _epoch = Math.Max(_ownHistory.HighestEpoch, quorum.Max(session => session.Info.AcceptedEpoch)) + 1;
+        _phase = Phase.Discovery;
+        foreach (var session in quorum)
+        {
+            session.Stage = Stage.EpochProposed;
+            _context.Send(session.Server, new NewEpoch(_epoch));
+        }
+    }
+
+    private void OnEpochAcknowledge(Session session)
+    {
+        session.Stage = Stage.EpochAccepted;
+        if (_sessions.Values.All(other => other.Stage != Stage.EpochProposed))
+        {
+            _phase = Phase.Synchronization;
+            foreach (var follower in _sessions.Values.ToList())
+            {
+                Admit(follower);
+            }
+        }
+    }
+
+    /// <summary>Whether the follower has committed transactions in a cluster that are not in this history.</summary>
+    /// <remarks>
+    /// Within one cluster, a history contains everything that a server with a less recent history has committed, and
+    /// after the discovery it contains everything that any server has committed. A conflict therefore proves that a
+    /// quorum has lost data. A server that has only imported a file has not been part of a cluster.
+    /// </remarks>
+    private bool HasConflict(Session session) => session.Info.Sender.Position.Epoch > 0 && !HasPrefix(session);
+
+    /// <summary>Whether this history starts with the transactions that the follower has committed.</summary>
+    private bool HasPrefix(Session session) =>
+        _ownHistory.ChecksumOf(session.Info.CommittedCount) == session.Info.Checksum;
+
+    private void Reject(Session session)
+    {
+        _context.Print(
+            $"LEADER: ERROR: Server {session.Server} has committed a different history. {History.ConflictAdvice}"
+        );
+        _context.Send(session.Server, new HistoryConflict());
+        _sessions.Remove(session.Server);
+    }
+
+    // Phase 2: synchronization. A follower that joins during the broadcast phase goes through it alone.
+
+    /// <summary>Starts the replay, unless the follower has a conflict or may have lost its disk.</summary>
+    /// <remarks>
+    /// An empty follower may have promised a later epoch to another leader and forgotten it. If it acknowledged
+    /// proposals here, two leaders could commit at once. It therefore waits until a quorum of other servers has
+    /// acknowledged a heartbeat that was sent after it connected. That quorum overlaps the quorum of any discovery in
+    /// which the follower took part, which proves that no later epoch depends on its promise.
+    /// </remarks>
+    private void Admit(Session session)
+    {
+        if (HasConflict(session))
+        {
+            Reject(session);
+        }
+        else if (session.IsEmpty && session.Stage != Stage.EpochAccepted)
+        {
+            session.Stage = Stage.AwaitingConfirmation;
+            session.AwaitedHeartbeat = _heartbeatNumber + 1;
+        }
+        else
+        {
+            BeginReplay(session);
+        }
+    }
+
+    private void OnHeartbeatAcknowledge(Session session, long number)
+    {
+        session.AcknowledgedHeartbeat = number;
+        if (session.Stage == Stage.Replaying && number >= session.AwaitedHeartbeat)
+        {
+            ContinueReplay(session);
+        }
+
+        foreach (var waiting in _sessions.Values.Where(other => other.Stage == Stage.AwaitingConfirmation))
+        {
+            if (IsSynchronizedQuorum(follower => follower.AcknowledgedHeartbeat >= waiting.AwaitedHeartbeat))
+            {
+                BeginReplay(waiting);
+            }
+        }
+    }
+
+    /// <summary>Sends what the follower has not committed. An imported history that differs is replaced.</summary>
+    private void BeginReplay(Session session)
+    {
+        session.Stage = Stage.Replaying;
+        session.ReplayedCount = HasPrefix(session) ? session.Info.CommittedCount : 0;
+        var missingCount = _history.Count - session.ReplayedCount;
+        if (missingCount > 0)
+        {
+            var extent = session.ReplayedCount == 0 ? "ENTIRE HISTORY" : $"THE LAST {missingCount} TRANSACTIONS";
+            _context.Print($"LEADER: SENDING {extent} TO FOLLOWER {session.Server}");
+        }
+
+        _context.Send(session.Server, new HistoryReplay(session.ReplayedCount));
+        ContinueReplay(session);
+    }
+
+    /// <summary>Sends the next window of the history, and NEWLEADER after the last one.</summary>
+    private void ContinueReplay(Session session)
+    {
+        var sentBytes = 0;
+        while (session.ReplayedCount < _history.Count && sentBytes < _replayWindowBytes)
+        {
+            var transaction = _history[session.ReplayedCount] with { Origin = Transaction.Replayed };
+            var isCommitted = session.ReplayedCount < _committedCount;
+            _context.Send(
+                session.Server,
+                isCommitted ? new TransactionCommit(transaction) : new TransactionProposal(transaction)
+            );
+            sentBytes += transaction.Command.Length + TransactionOverheadBytes;
+            session.ReplayedCount++;
+        }
+
+        if (session.ReplayedCount < _history.Count)
+        {
+            session.AwaitedHeartbeat = ++_heartbeatNumber;
+            _context.Send(session.Server, new Heartbeat(_heartbeatNumber));
+        }
+        else
+        {
+            session.Stage = Stage.NewLeaderProposed;
+            _context.Send(session.Server, new NewLeader(_epoch, _committedCount));
+        }
+    }
+
+    private void OnNewLeaderAcknowledge(Session session)
+    {
+        session.Stage = Stage.Synchronized;
+        session.LoggedCount = session.ReplayedCount;
+        CommitWhatQuorumHasLogged();
+        if (_phase == Phase.Broadcast)
+        {
+            _context.Send(session.Server, new NewLeaderCommit(_epoch));
+        }
+        else if (IsSynchronizedQuorum(_ => true))
+        {
+            _phase = Phase.Broadcast;
+            Broadcast(new NewLeaderCommit(_epoch), Stage.Synchronized);
+        }
+    }
+
+    // Phase 3: broadcast.
+
+    private void Propose(TransactionRequest request)
+    {
+        if (_history.Count - _committedCount >= MaxUncommittedTransactions)
+        {
+            return;
+        }
+
+        var zxid = new Zxid(_epoch, _history.Count - _initialCount);
+        var transaction = new Transaction(zxid, request.Command, request.Origin, request.RequestId);
+        _history.Add(transaction);
+        Broadcast(new TransactionProposal(transaction), Stage.NewLeaderProposed);
+    }
+
+    /// <summary>Followers log proposals in order, so an acknowledgment covers all earlier proposals too.</summary>
+    private void OnTransactionAcknowledge(Session session, Zxid zxid)
+    {
+        if (zxid.Epoch == _epoch && zxid.Counter < _history.Count - _initialCount)
+        {
+            session.LoggedCount = _initialCount + (int)zxid.Counter + 1;
+            CommitWhatQuorumHasLogged();
+        }
+    }
+
+    private void CommitWhatQuorumHasLogged()
+    {
+        while (IsSynchronizedQuorum(session => session.LoggedCount > _committedCount))
+        {
+            Broadcast(new TransactionCommit(_history[_committedCount]), Stage.NewLeaderProposed);
+            _committedCount++;
+        }
+    }
+
+    /// <summary>
+    /// Sends a message to the followers that have reached a stage. The others get it in their replay.
+    /// </summary>
+    private void Broadcast(LeaderMessage message, Stage minimumStage)
+    {
+        foreach (var session in _sessions.Values.Where(session => session.Stage >= minimumStage))
+        {
+            _context.Send(session.Server, message);
+        }
+    }
+
+    private bool IsSynchronizedQuorum(Func<Session, bool> condition) =>
+        _sessions.Values.Count(session => session.Stage == Stage.Synchronized && condition(session)) >= _context.Quorum;
+
+    private void ResignIfQuorumIsLost(Session ended)
+    {
+        var isLost = _phase switch
+        {
+            Phase.AwaitingQuorum => false,
+            Phase.Discovery => ended.Stage >= Stage.EpochProposed,
+            _ => _sessions.Values.Count(session => session.Stage >= Stage.Replaying) < _context.Quorum,
+        };
+        if (isLost)
+        {
+            ResignationReason = "the quorum is lost";
+        }
+    }
+
+    /// <summary>What the leader knows about one connected follower.</summary>
+    private sealed class Session(int server, FollowerInfo info, long openedAtHeartbeat)
+    {
+        public int Server => server;
+        public FollowerInfo Info => info;
+        public long OpenedAtHeartbeat => openedAtHeartbeat;
+
+        /// <summary>Whether the follower has never accepted an epoch, as far as its disk shows.</summary>
+        public bool IsEmpty => info.AcceptedEpoch == 0;
+
+        public Stage Stage { get; set; }
+        public Instant LastSeenAt { get; set; }
+
+        /// <summary>How much of the history the follower has once the replay so far has arrived.</summary>
+        public int ReplayedCount { get; set; }
+
+        /// <summary>How much of the history is known to be durable on the follower.</summary>
+        public int LoggedCount { get; set; }
+
+        /// <summary>The heartbeat that must be acknowledged before the replay starts or continues.</summary>
+        public long AwaitedHeartbeat { get; set; }
+        public long AcknowledgedHeartbeat { get; set; }
+    }
+}
+
+/// <summary>The follower role of Zab. An instance serves one session with one leader.</summary>
+internal sealed class ZabFollower(NodeContext context, History history, Coordinator winner, long sessionId)
+{
+    /// <summary>A rejected follower waits this long, because only the operator can resolve a conflict.</summary>
+    private static readonly TimeSpan ConflictRetryDelay = TimeSpan.FromSeconds(5);
+
+    private Phase _phase = Phase.Connecting;
+    private Instant _lastSeenAt = context.Now;
+
+    private enum Phase
+    {
+        Connecting,
+        Rejected,
+        Discovery,
+        Replay,
+        Synchronized,
+        Broadcast,
+    }
+
+    public int Leader => winner.Sender.Server;
+
+    /// <summary>Whether the leader is established and accepts requests from this follower.</summary>
+    public bool IsReady => _phase == Phase.Broadcast;
+
+    /// <summary>Why this server must stop following the leader, or null.</summary>
+    public string? FailureReason { get; private set; }
+
+    public Instant NextTick => Leader == context.Self ? Instant.Forever : _lastSeenAt + Timeout;
+
+    private TimeSpan Timeout =>
+        _phase switch
+        {
+            Phase.Replay => ZabLeader.ReplayTimeout,
+            Phase.Rejected => ConflictRetryDelay,
+            _ => ZabLeader.SessionTimeout,
+        };
+
+    public void Start()
+    {
+        var rank = new Rank(context.Self, history.Position);
+        var checksum = history.ChecksumOf(history.CommittedCount)!.Value;
+        Send(new FollowerInfo(rank, sessionId, history.AcceptedEpoch, history.CommittedCount, checksum, winner.Token));
+    }
+
+    public void Request(FileCommand command, long requestId) =>
+        Send(new TransactionRequest(command, context.Self, requestId));
+
+    public void Receive(LeaderMessage message)
+    {
+        if (_phase == Phase.Connecting && message != new LeaderInfo(sessionId))
+        {
+            return; // It was sent in an earlier session.
+        }
+
+        _lastSeenAt = context.Now;
+        switch (_phase, message)
+        {
+            case (Phase.Connecting, _):
+                _phase = Phase.Discovery;
+                break;
+            case (_, Heartbeat heartbeat):
+                Send(new HeartbeatAcknowledge(heartbeat.Number));
+                break;
+            case (_, NewEpoch proposal) when !IsPlausible(proposal.Epoch):
+            case (_, NewLeader adoption) when !IsPlausible(adoption.Epoch):
+                FailureReason = "its epoch is too far ahead";
+                break;
+
+            // Phase 1: discovery.
+            case (Phase.Discovery, HistoryConflict):
+                context.Print($"FOLLOWER: ERROR: Leader {Leader} has a different history. {History.ConflictAdvice}");
+                _phase = Phase.Rejected;
+                break;
+            case (Phase.Discovery, NewEpoch proposal) when proposal.Epoch > history.AcceptedEpoch:
+                history.AcceptEpoch(proposal.Epoch);
+                Send(new EpochAcknowledge());
+                break;
+
+            // Phase 2: synchronization. Readers see the old files until the whole replay is adopted.
+            case (Phase.Discovery, HistoryReplay replay) when MayKeepOnly(replay.KeptCount):
+                history.BeginReplay(replay.KeptCount);
+                _phase = Phase.Replay;
+                break;
+            case (Phase.Replay, TransactionCommit commit):
+                history.AppendToReplay(commit.Transaction);
+                break;
+            case (Phase.Replay, TransactionProposal proposal):
+                history.AppendToReplay(proposal.Transaction);
+                break;
+            case (Phase.Replay, NewLeader proposal) when MayAdopt(proposal):
+                OnNewLeader(proposal);
+                break;
+            case (Phase.Synchronized, NewLeaderCommit):
+                context.Print(Leader == context.Self ? "I AM THE LEADER" : "I AM NOT THE LEADER");
+                context.Print($"FOLLOWER: New leader is {Leader}");
+                _phase = Phase.Broadcast;
+                break;
+
+            // Phase 3: broadcast.
+            case (>= Phase.Synchronized, TransactionProposal proposal)
+                when proposal.Transaction.Zxid == history.Position:
+                OnProposal(proposal.Transaction);
+                break;
+            case (>= Phase.Synchronized, TransactionCommit commit):
+                OnCommit(commit.Transaction);
+                break;
+
+            default:
+                FailureReason = $"it sent an unexpected {message.GetType().Name} message";
+                break;
+        }
+    }
+
+    public void Tick()
+    {
+        if (NextTick <= context.Now)
+        {
+            FailureReason = _phase == Phase.Rejected ? "it has a different history" : "it does not respond";
+        }
+    }
+
+    private bool IsPlausible(long epoch) =>
+        Leader == context.Self || context.EpochLimit.TryAllow(epoch, history.HighestEpoch, context.Now);
+
+    /// <summary>A replay may replace an imported history, but nothing that was committed in a cluster.</summary>
+    private bool MayKeepOnly(int count) => count == history.CommittedCount || (count == 0 && history.CurrentEpoch == 0);
+
+    private bool MayAdopt(NewLeader proposal) =>
+        proposal.Epoch >= history.AcceptedEpoch && history.IsReplayValid(proposal.Epoch, proposal.CommittedCount);
+
+    private void OnNewLeader(NewLeader proposal)
+    {
+        history.AdoptReplay(proposal.Epoch);
+        history.Commit(proposal.CommittedCount);
+        _phase = Phase.Synchronized;
+        Send(new NewLeaderAcknowledge());
+    }
+
+    private void OnProposal(Transaction transaction)
+    {
+        history.Append(transaction);
+        context.Print($"FOLLOWER: Acknowledging transaction {transaction.Command}");
+        Send(new TransactionAcknowledge(transaction));
+    }
+
+    /// <summary>
+    /// Commits the next transaction. A commit for an earlier one is ignored, because this follower may have received
+    /// commits from the previous leader that the new leader missed. Any other commit ends the session, because this
+    /// follower would otherwise wait for the right one forever.
+    /// </summary>
+    private void OnCommit(Transaction transaction)
+    {
+        var next = history.CommittedCount;
+        if (next < history.Transactions.Count && history.Transactions[next].Zxid == transaction.Zxid)
+        {
+            history.Commit(next + 1);
+            context.Print($"SERVER: COMMITTING CHANGES {transaction.Zxid}: {transaction.Command}");
+        }
+        else if (next == 0 || transaction.Zxid > history.Transactions[next - 1].Zxid)
+        {
+            FailureReason = $"it committed {transaction.Zxid} out of order";
+        }
+    }
+
+    private void Send(FollowerMessage message) => context.Send(Leader, message);
+}

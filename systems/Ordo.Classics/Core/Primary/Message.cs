@@ -1,0 +1,81 @@
+namespace Ordo.Classics.Core.Primary;
+
+/// <summary>An input or output of a server, under either protocol.</summary>
+internal abstract record Message;
+
+/// <summary>A client asks for the next ID.</summary>
+internal sealed record GetId : Message;
+
+/// <summary>The response to a client that gets an ID.</summary>
+internal sealed record IdIssued(long Id) : Message;
+
+/// <summary>The response to a client that gets no ID.</summary>
+internal sealed record Unavailable(string Reason) : Message;
+
+/// <summary>A backup forwards a client request to the primary.</summary>
+internal sealed record InsertIntoQueue(long View, long Request) : Message;
+
+/// <summary>The primary broadcasts a new value. Without requests, the message is a heartbeat.</summary>
+/// <param name="View">The primary's view.</param>
+/// <param name="Id">The new value, which is the ID of the last request.</param>
+/// <param name="Requester">The server at which the clients wait.</param>
+/// <param name="Requests">The requests that get the consecutive IDs up to <paramref name="Id"/>.</param>
+/// <param name="IsCommitted">Whether a quorum has stored the value, so that the clients may be answered.</param>
+internal sealed record UpdateId(long View, long Id, int Requester, IReadOnlyList<long> Requests, bool IsCommitted)
+    : Message
+{
+    public long FirstId => Id - Requests.Count + 1;
+}
+
+/// <summary>A backup has stored an update. With a newer view, the message rejects the update instead.</summary>
+/// <param name="View">The backup's view.</param>
+/// <param name="Id">The value of the update, or 0 for a rejection.</param>
+/// <param name="LastId">The backup's own value, which an earlier view may have left higher.</param>
+internal sealed record UpdateAck(long View, long Id, long LastId) : Message;
+
+/// <summary>The owner of a view asks the others to reject all older views.</summary>
+internal sealed record Prepare(long View) : Message;
+
+/// <summary>A server rejects older views from now on, and reports its value.</summary>
+internal sealed record Promise(long View, long LastId) : Message;
+
+/// <summary>A server that has no primary asks for the status of another server.</summary>
+/// <param name="Incarnation">Identifies the asking process, so that it ignores responses to an earlier one.</param>
+internal sealed record Probe(long Incarnation) : Message;
+
+/// <summary>The response to a <see cref="Probe"/>.</summary>
+internal sealed record Status(long Incarnation, bool HasState, bool HasPrimary, long View, long LastId) : Message;
+
+/// <summary>The host has found that the sender supports only the two published methods.</summary>
+internal sealed record ForeignServerFound : Message;
+
+/// <summary>The published <c>insert_into_queue</c>, which has no view and no request ID.</summary>
+internal sealed record ForeignInsertIntoQueue : Message;
+
+/// <summary>The published <c>update_id</c>, which has no view and no request ID.</summary>
+internal sealed record ForeignUpdateId(long Id, int Requester) : Message;
+
+/// <summary>One uninterrupted run of the multicast algorithm.</summary>
+/// <param name="Number">Increases with every new epoch.</param>
+/// <param name="Base">The first message of the epoch gets the ID after this one.</param>
+internal readonly record struct Epoch(long Number, long Base)
+{
+    public bool IsAfter(Epoch other) => (Number, Base).CompareTo((other.Number, other.Base)) > 0;
+}
+
+/// <summary>A message of the multicast protocol.</summary>
+internal abstract record EpochMessage(Epoch Epoch) : Message;
+
+/// <summary>The sender has joined an epoch. The receiver responds in kind, unless this is already a response.</summary>
+internal sealed record Join(Epoch Epoch, bool IsResponse) : EpochMessage(Epoch);
+
+/// <summary>A message that must arrive in order. Each sender numbers these from 0 in every epoch.</summary>
+internal abstract record FifoMessage(Epoch Epoch, long Sequence) : EpochMessage(Epoch);
+
+/// <summary>A client request, stamped with the sender's logical time.</summary>
+internal sealed record MulticastRequest(Epoch Epoch, long Sequence, long Time, long Request)
+    : FifoMessage(Epoch, Sequence);
+
+/// <summary>Acknowledges the request that <paramref name="Requester"/> multicast at <paramref name="Time"/>.</summary>
+internal sealed record MulticastRequestAck(Epoch Epoch, long Sequence, long Clock, long Time, int Requester)
+    : FifoMessage(Epoch, Sequence);

@@ -1,0 +1,303 @@
+using Ordo.Primitives;
+using Ordo.Systems.Core;
+
+namespace Ordo.Classics.Core.Primary;
+
+/// <summary>One server of a sequencer that has no primary and orders requests by totally ordered multicast.</summary>
+/// <remarks>
+/// <para>
+/// Each server multicasts the requests of its own clients. <see cref="TotallyOrderedMulticast{T}"/> delivers them in
+/// the same order everywhere, so every server can count them: the n-th delivered request gets the n-th ID.
+/// </para>
+/// <para>
+/// Lamport's algorithm assumes reliable FIFO channels and servers that never fail. This class runs it in epochs, during
+/// which these assumptions hold. A server that restarts, loses a connection, sees a gap in a sender's sequence numbers
+/// or makes no progress starts a new epoch. All servers then discard their queues and multicast their waiting requests
+/// again. An epoch delivers nothing until every server has joined it, so no ID is issued while a server is down.
+/// </para>
+/// <para>
+/// A server cannot know which of its queued requests another server has already delivered. It therefore reserves an ID
+/// on disk for each request before it acknowledges the request, and it joins only an epoch that starts above its
+/// reservations. An ID is delivered only after all servers have reserved it, so no later epoch can repeat it.
+/// </para>
+/// </remarks>
+internal sealed class MulticastNode(NodeSettings settings, ServerState? stored) : INode<Message>
+{
+    /// <summary>How many of its own requests a server multicasts before the first of them is delivered.</summary>
+    private const int MaxInFlight = 64;
+
+    private const int MaxHeldBack = 16_384;
+
+    private readonly WaitingClients _clients = new(settings);
+
+    /// <summary>The other servers that have joined the epoch, each with the next sequence number it must use.</summary>
+    private readonly Dictionary<int, long> _joined = [];
+
+    private TotallyOrderedMulticast<long> _multicast = CreateMulticast(settings);
+    private Epoch _epoch;
+    private long _nextSequence;
+    private int _inFlight;
+    private Instant _lastProgressAt;
+
+    /// <summary>The ID of the last delivered request.</summary>
+    private long _lastId = stored?.LastId ?? 0;
+
+    /// <summary>How many servers were missing when this server last reported them in this epoch.</summary>
+    private int _reportedMissingCount;
+
+    private bool _isReady;
+    private bool _hasReportedForeignServer;
+
+    public Instant NextTick { get; private set; }
+
+    private int Self => settings.Number;
+
+    /// <summary>The highest ID that any server can have delivered, given what this one has acknowledged.</summary>
+    private long Reserved => _lastId + _multicast.HoldBackQueue.Count;
+
+    private IEnumerable<int> MissingPeers => settings.Peers.Where(peer => !_joined.ContainsKey(peer));
+
+    public void Start(Instant now, Effects<Message> effects)
+    {
+        NextTick = now + NodeSettings.TickInterval;
+        StartEpochAfter(stored?.View ?? 0, effects);
+        Advance(now, effects);
+    }
+
+    public void Receive(Address from, Message message, Instant now, Effects<Message> effects)
+    {
+        if (from.IsClient)
+        {
+            _clients.Add(from, now, effects);
+        }
+        else if (message is EpochMessage epochMessage)
+        {
+            OnEpochMessage((int)from.Number, epochMessage, effects);
+        }
+        else if (message is ForeignServerFound && !_hasReportedForeignServer)
+        {
+            _hasReportedForeignServer = true;
+            effects.Print($"Server {from.Number} does not support multicast. Replace it, or use --protocol primary");
+        }
+
+        Advance(now, effects);
+    }
+
+    public void OnDisconnected(Address peer, Instant now, Effects<Message> effects)
+    {
+        // If only Join messages were sent, nothing is lost, because those are repeated.
+        if (_nextSequence > 0)
+        {
+            StartEpochAfter(_epoch.Number, effects);
+        }
+    }
+
+    public void Tick(Instant now, Effects<Message> effects)
+    {
+        NextTick = now + NodeSettings.TickInterval;
+        _clients.Expire(now, "The multicast protocol needs all servers. Check that they are running.", effects);
+        if (_multicast.HoldBackQueue.Count == 0)
+        {
+            _lastProgressAt = now;
+        }
+
+        if (now - _lastProgressAt >= settings.FailureTimeout)
+        {
+            StartEpochAfter(_epoch.Number, effects);
+        }
+        else
+        {
+            InvitePeers(effects);
+            ReportMissingPeers(effects);
+        }
+    }
+
+    private static TotallyOrderedMulticast<long> CreateMulticast(NodeSettings settings) =>
+        new(Enumerable.Range(1, settings.Servers), settings.Number);
+
+    private void OnEpochMessage(int sender, EpochMessage message, Effects<Message> effects)
+    {
+        if (_epoch.IsAfter(message.Epoch))
+        {
+            // A server that had joined this epoch and is now in an older one has lost its disk.
+            if (_joined.ContainsKey(sender))
+            {
+                StartEpochAfter(_epoch.Number, effects);
+            }
+
+            return;
+        }
+
+        if (message.Epoch.IsAfter(_epoch))
+        {
+            if (message.Epoch.Base < Reserved)
+            {
+                StartEpochAfter(message.Epoch.Number, effects);
+                return;
+            }
+
+            JoinEpoch(message.Epoch, effects);
+        }
+
+        _joined.TryAdd(sender, 0);
+        if (message is Join { IsResponse: false })
+        {
+            effects.Send(Address.Node(sender), new Join(_epoch, IsResponse: true));
+        }
+        else if (message is FifoMessage fifoMessage)
+        {
+            OnFifoMessage(sender, fifoMessage, effects);
+        }
+    }
+
+    private void OnFifoMessage(int sender, FifoMessage message, Effects<Message> effects)
+    {
+        if (message.Sequence != _joined[sender] || _multicast.HoldBackQueue.Count >= MaxHeldBack)
+        {
+            StartEpochAfter(_epoch.Number, effects);
+            return;
+        }
+
+        _joined[sender]++;
+        switch (message)
+        {
+            case MulticastRequest request:
+                var timestamp = new LamportTimestamp(request.Time, sender);
+                var clock = _multicast.ReceiveMessage(new MulticastMessage<long>(timestamp, request.Request)).Clock;
+                Persist(effects);
+                SendToPeers(new MulticastRequestAck(_epoch, _nextSequence++, clock, request.Time, sender), effects);
+                break;
+            case MulticastRequestAck ack:
+                var acknowledged = new LamportTimestamp(ack.Time, ack.Requester);
+                _multicast.ReceiveAck(new MulticastAck(sender, ack.Clock, acknowledged));
+                break;
+        }
+    }
+
+    private void Advance(Instant now, Effects<Message> effects)
+    {
+        do
+        {
+            Deliver(now, effects);
+        } while (TryMulticastRequest(now, effects));
+    }
+
+    private bool TryMulticastRequest(Instant now, Effects<Message> effects)
+    {
+        // Requests wait until all servers have joined. Each attempt in an epoch that fails would skip an ID.
+        if (_joined.Count < settings.Peers.Count)
+        {
+            return false;
+        }
+
+        if (!_isReady)
+        {
+            _isReady = true;
+            effects.Print($"Server {Self} is READY");
+        }
+
+        if (_inFlight == MaxInFlight || _clients.All.FirstOrDefault(each => each.SentAt is null) is not { } request)
+        {
+            return false;
+        }
+
+        _inFlight++;
+        request.SentAt = now;
+        var time = _multicast.Multicast(request.Id).Timestamp.Time;
+        Persist(effects);
+        SendToPeers(new MulticastRequest(_epoch, _nextSequence++, time, request.Id), effects);
+        return true;
+    }
+
+    private void Deliver(Instant now, Effects<Message> effects)
+    {
+        while (_multicast.TryDeliver(out var message))
+        {
+            _lastProgressAt = now;
+            effects.Print($"Server {Self} delivered request {message.Timestamp} of epoch {_epoch.Number}");
+            effects.Print($"Updated id from {_lastId} to {_lastId + 1} on server {Self}");
+            _lastId++;
+            if (message.Timestamp.Sender == Self)
+            {
+                _inFlight--;
+                _clients.Respond(message.Payload, new IdIssued(_lastId), effects);
+            }
+        }
+    }
+
+    private void StartEpochAfter(long number, Effects<Message> effects) =>
+        JoinEpoch(new Epoch(number + 1, Reserved), effects);
+
+    private void JoinEpoch(Epoch epoch, Effects<Message> effects)
+    {
+        _epoch = epoch;
+        _multicast = CreateMulticast(settings);
+        _joined.Clear();
+        _nextSequence = 0;
+        _inFlight = 0;
+        _reportedMissingCount = 0;
+        foreach (var request in _clients.All)
+        {
+            request.SentAt = null;
+        }
+
+        SkipToEpochBase(effects);
+
+        // An empty directory stays empty until there is an ID to store, so that it is not mistaken for a valid copy.
+        if (stored is not null || Reserved > 0)
+        {
+            Persist(effects);
+        }
+
+        InvitePeers(effects);
+    }
+
+    private void InvitePeers(Effects<Message> effects)
+    {
+        foreach (var peer in MissingPeers)
+        {
+            effects.Send(Address.Node(peer), new Join(_epoch, IsResponse: false));
+        }
+    }
+
+    /// <summary>Names the servers that hold up this server's clients, once for each set of them in an epoch.</summary>
+    private void ReportMissingPeers(Effects<Message> effects)
+    {
+        var missing = MissingPeers.ToList();
+        if (missing.Count == 0 || missing.Count == _reportedMissingCount || !_clients.All.Any())
+        {
+            return;
+        }
+
+        _reportedMissingCount = missing.Count;
+        var servers = missing is [var only] ? $"server {only}" : $"servers {string.Join(", ", missing)}";
+        effects.Print($"Server {Self} is waiting for {servers}, because multicast needs all servers");
+    }
+
+    /// <summary>Passes over the IDs of earlier epochs. Another server may or may not have delivered them.</summary>
+    private void SkipToEpochBase(Effects<Message> effects)
+    {
+        if (_epoch.Base <= _lastId)
+        {
+            return;
+        }
+
+        var first = _lastId + 1;
+        var ids = first == _epoch.Base ? $"ID {first}" : $"IDs {first} to {_epoch.Base}";
+        effects.Print($"Server {Self} skipped {ids}, which an interrupted epoch may have issued on another server");
+        _lastId = _epoch.Base;
+    }
+
+    private void Persist(Effects<Message> effects) =>
+        effects.PersistSnapshot(
+            new ServerState(Protocol.Multicast, settings.Servers, _epoch.Number, Reserved).Encode()
+        );
+
+    private void SendToPeers(Message message, Effects<Message> effects)
+    {
+        foreach (var peer in settings.Peers)
+        {
+            effects.Send(Address.Node(peer), message);
+        }
+    }
+}

@@ -1,0 +1,670 @@
+using Ordo.Primitives;
+
+namespace Ordo.Classics.Core.Primary;
+
+/// <summary>One server of the primary-based total order broadcast, with failover.</summary>
+/// <remarks>
+/// <para>
+/// The broadcast follows Rushikesh Pharate, "Distributed Sequencer" (Indiana University, 2023). A backup forwards each
+/// client request to the primary (<see cref="InsertIntoQueue"/>). The primary increments its value and updates every
+/// server (<see cref="UpdateId"/>), the requesting server last. That server then answers its client.
+/// </para>
+/// <para>
+/// Failover uses the numbered views of Liskov and Cowling, "Viewstamped Replication Revisited" (2012), and starts a
+/// view with the first phase of Lamport's "Paxos Made Simple" (2001). Three rules ensure that no ID is issued twice:
+/// </para>
+/// <list type="number">
+/// <item>Each view belongs to one server, which starts it at most once.</item>
+/// <item>An ID reaches a client only after a quorum has stored it durably under the primary's view.</item>
+/// <item>A new primary continues above the values of a quorum that has promised to reject older views.</item>
+/// </list>
+/// <para>
+/// Any two quorums share a server. That server either stored an ID before it promised, so the new primary learns of
+/// the ID, or it promised first, so the old primary cannot commit the ID. No log is needed, because the state is one
+/// number that only grows. The price is that an ID is skipped if its broadcast is interrupted.
+/// </para>
+/// </remarks>
+internal sealed partial class PrimaryBackupNode(NodeSettings settings, ServerState? stored) : INode<Message>
+{
+    private readonly WaitingClients _clients = new(settings);
+
+    /// <summary>The servers that failed to respond. A broadcast does not wait for them.</summary>
+    private readonly HashSet<int> _down = [];
+
+    /// <summary>The responses to the probes of a server that is recovering or searching.</summary>
+    private readonly Dictionary<int, Status> _statuses = [];
+
+    /// <summary>The servers that have promised the view of this candidate.</summary>
+    private readonly HashSet<int> _promises = [];
+
+    /// <summary>The backups that have responded to this primary since they were last down.</summary>
+    private readonly HashSet<int> _connected = [];
+
+    private readonly RequestQueue _queue = new();
+    private Broadcast? _broadcast;
+
+    private long _view = stored?.View ?? 0;
+    private long _lastId = stored?.LastId ?? 0;
+    private bool _hasState = stored is not null;
+
+    private Role _role;
+
+    /// <summary>When this server entered its role. For a backup, it is when the primary was last seen.</summary>
+    private Instant _since;
+
+    private bool _isReady;
+    private bool _hasReportedWaiting;
+    private bool _hasReportedAllConnected;
+
+    private enum Role
+    {
+        /// <summary>The directory was empty, or the cluster has not had its first view yet.</summary>
+        Recovering,
+
+        /// <summary>The server knows no primary and probes the others.</summary>
+        Searching,
+
+        /// <summary>The server collects promises for a view of its own.</summary>
+        Candidate,
+        Primary,
+        Backup,
+        BackupOfForeignPrimary,
+    }
+
+    public Instant NextTick { get; private set; }
+
+    private int Self => settings.Number;
+
+    /// <summary>Views 1, 2, 3, ... belong to servers 1, 2, 3, ... in rotation.</summary>
+    private int OwnerOf(long view) => (int)((view - 1) % settings.Servers) + 1;
+
+    public void Start(Instant now, Effects<Message> effects)
+    {
+        NextTick = now + NodeSettings.TickInterval;
+        LookForPrimary(now, effects);
+    }
+
+    public void Receive(Address from, Message message, Instant now, Effects<Message> effects)
+    {
+        if (from.IsClient)
+        {
+            if (_clients.Add(from, now, effects) is { } request)
+            {
+                Forward(request, now, effects);
+            }
+
+            return;
+        }
+
+        var sender = (int)from.Number;
+        if (HandleForeignServer(sender, message, now, effects))
+        {
+            return;
+        }
+
+        switch (message)
+        {
+            case Probe probe:
+                OnProbe(sender, probe, effects);
+                break;
+            case Status status when status.Incarnation == settings.Incarnation:
+                OnStatus(sender, status, now, effects);
+                break;
+            case var _ when !_hasState:
+                // This server may have lost promises and values, so it must not be counted in any quorum.
+                break;
+            case var _ when _role == Role.Recovering:
+                // Only a status may show that the first view has started. If this server joined a forged view, the
+                // servers of a new cluster that are still empty would wait forever for copies of their data.
+                break;
+            case InsertIntoQueue insert when insert.View == _view:
+                Enqueue(sender, insert.Request, now, effects);
+                break;
+            case UpdateId update when sender == OwnerOf(update.View):
+                OnUpdateId(sender, update, now, effects);
+                break;
+            case UpdateAck ack:
+                OnUpdateAck(sender, ack, now, effects);
+                break;
+            case Prepare prepare when sender == OwnerOf(prepare.View):
+                OnPrepare(sender, prepare, now, effects);
+                break;
+            case Promise promise:
+                OnPromise(sender, promise, now, effects);
+                break;
+        }
+    }
+
+    public void OnDisconnected(Address peer, Instant now, Effects<Message> effects)
+    {
+        var server = (int)peer.Number;
+        MarkDown(server, effects);
+        if (_role == Role.Backup && server == OwnerOf(_view))
+        {
+            LookForPrimary(now, effects);
+        }
+        else if (_role == Role.Primary)
+        {
+            RunBroadcasts(now, effects);
+        }
+    }
+
+    public void Tick(Instant now, Effects<Message> effects)
+    {
+        NextTick = now + NodeSettings.TickInterval;
+        _clients.Expire(now, "Check that the primary and a quorum of the servers are running.", effects);
+        var hasTimedOut = now - _since >= settings.FailureTimeout;
+        switch (_role)
+        {
+            case Role.Recovering or Role.Searching:
+                SendToPeers(new Probe(settings.Incarnation), effects);
+                EvaluateStatuses(now, effects);
+                break;
+            case Role.Candidate when hasTimedOut:
+                LookForPrimary(now, effects);
+                break;
+            case Role.Candidate:
+                SendToPeers(new Prepare(_view), effects);
+                break;
+            case Role.Primary:
+                SkipSilentBackups(now, effects);
+                SendHeartbeats(effects);
+                break;
+            case Role.Backup when hasTimedOut:
+                MarkDown(OwnerOf(_view), effects);
+                LookForPrimary(now, effects);
+                break;
+            case Role.Backup:
+                // Either the request or its update was lost. A second ID for the same request is harmless.
+                ForwardAll(request => now - request.SentAt >= settings.FailureTimeout, now, effects);
+                break;
+        }
+    }
+
+    // The broadcast, step 1: the server that a client has called forwards the request to the primary.
+
+    private void Forward(WaitingClients.Request request, Instant now, Effects<Message> effects)
+    {
+        switch (_role)
+        {
+            case Role.Primary:
+                Enqueue(Self, request.Id, now, effects);
+                break;
+            case Role.Backup:
+                request.SentAt = now;
+                effects.Send(Address.Node(OwnerOf(_view)), new InsertIntoQueue(_view, request.Id));
+                break;
+            case Role.BackupOfForeignPrimary:
+                request.SentAt = now;
+                effects.Send(Address.Node(FirstServer), new ForeignInsertIntoQueue());
+                break;
+        }
+    }
+
+    private void ForwardAll(Func<WaitingClients.Request, bool> isDue, Instant now, Effects<Message> effects)
+    {
+        foreach (var request in _clients.All.Where(isDue).ToList())
+        {
+            Forward(request, now, effects);
+        }
+    }
+
+    // The broadcast, step 2: the primary queues the requests and runs one broadcast at a time.
+
+    private void Enqueue(int requester, long request, Instant now, Effects<Message> effects)
+    {
+        // A candidate queues too, because its backups forward their requests as soon as they have promised.
+        var acceptsRequests = _role is Role.Primary or Role.Candidate;
+        var isInBroadcast =
+            _broadcast?.Update is { } update && update.Requester == requester && update.Requests.Contains(request);
+        if (acceptsRequests && !isInBroadcast && _queue.TryEnqueue(requester, request))
+        {
+            effects.Print($"Primary server received an message from server {requester}");
+            RunBroadcasts(now, effects);
+        }
+    }
+
+    private void RunBroadcasts(Instant now, Effects<Message> effects)
+    {
+        while (_role == Role.Primary)
+        {
+            if (_broadcast is not null && !TryCommit(_broadcast, effects))
+            {
+                return;
+            }
+
+            _broadcast = null;
+            if (_queue.IsEmpty)
+            {
+                return;
+            }
+
+            var (requester, requests) = _queue.DequeueBatch();
+            StartBroadcast(requester, requests, now, effects);
+        }
+    }
+
+    private void StartBroadcast(int requester, IReadOnlyList<long> requests, Instant now, Effects<Message> effects)
+    {
+        var update = new UpdateId(_view, _lastId + requests.Count, requester, requests, IsCommitted: false);
+        Apply(update, effects);
+        _broadcast = new Broadcast(update, now) { StoredBy = { Self } };
+        foreach (var backup in settings.Peers.Where(backup => backup != requester && !_down.Contains(backup)))
+        {
+            _broadcast.Awaited.Add(backup);
+            effects.Send(Address.Node(backup), update);
+        }
+    }
+
+    // The broadcast, step 3: each backup stores the update. The requesting server also answers its clients.
+
+    private void OnUpdateId(int primary, UpdateId update, Instant now, Effects<Message> effects)
+    {
+        if (update.View < _view)
+        {
+            effects.Send(Address.Node(primary), new UpdateAck(_view, Id: 0, _lastId));
+            return;
+        }
+
+        Follow(update.View, now, effects);
+        Apply(update, effects);
+        ReportReady(effects);
+        if (update.IsCommitted)
+        {
+            AnswerClients(update, effects);
+        }
+        else
+        {
+            effects.Send(Address.Node(primary), new UpdateAck(_view, update.Id, _lastId));
+        }
+    }
+
+    private void Apply(UpdateId update, Effects<Message> effects)
+    {
+        // A server that has missed updates first jumps to the value before this one.
+        for (var id = update.FirstId - 1; id <= update.Id; id++)
+        {
+            RaiseLastId(id, effects);
+        }
+    }
+
+    private void AnswerClients(UpdateId update, Effects<Message> effects)
+    {
+        foreach (var (index, request) in update.Requests.Index())
+        {
+            _clients.Respond(request, new IdIssued(update.FirstId + index), effects);
+        }
+    }
+
+    // The broadcast, step 4: once the other backups have acknowledged, the primary updates the requesting server.
+
+    private void OnUpdateAck(int backup, UpdateAck ack, Instant now, Effects<Message> effects)
+    {
+        if (ack.View > _view)
+        {
+            JoinView(ack.View, effects);
+            LookForPrimary(now, effects);
+            return;
+        }
+
+        if (_role != Role.Primary || ack.View < _view)
+        {
+            return;
+        }
+
+        MarkConnected(backup, effects);
+
+        // A backup can be ahead because of an interrupted broadcast in an earlier view. Values never decrease, so the
+        // primary skips ahead. That value is not an acknowledgment, because it may be older than the current request.
+        RaiseLastId(ack.LastId, effects);
+        if (_broadcast is not null && ack.Id == _broadcast.Update.Id)
+        {
+            _broadcast.StoredBy.Add(backup);
+            _broadcast.Awaited.Remove(backup);
+            RunBroadcasts(now, effects);
+        }
+    }
+
+    private bool TryCommit(Broadcast broadcast, Effects<Message> effects)
+    {
+        if (broadcast.Awaited.Count > 0)
+        {
+            return false;
+        }
+
+        var update = broadcast.Update;
+        if (_foreign.Contains(update.Requester))
+        {
+            broadcast.StoredBy.Add(update.Requester); // It answers its client as soon as it gets the update.
+        }
+
+        if (broadcast.StoredBy.Count < settings.Quorum)
+        {
+            // The requesting server is needed for the quorum. It gets the update now, but must not answer yet. If it
+            // counted itself, it could rely on a copy that the primary has lost with its disk in the meantime.
+            if (update.Requester != Self && !broadcast.IncludesRequester)
+            {
+                broadcast.IncludesRequester = true;
+                effects.Send(Address.Node(update.Requester), update);
+            }
+
+            return false;
+        }
+
+        ReportReady(effects);
+        if (update.Requester == Self)
+        {
+            AnswerClients(update, effects);
+        }
+        else
+        {
+            effects.Send(Address.Node(update.Requester), update with { IsCommitted = true });
+        }
+
+        return true;
+    }
+
+    private void SkipSilentBackups(Instant now, Effects<Message> effects)
+    {
+        if (_broadcast is not null && now - _broadcast.StartedAt >= settings.FailureTimeout)
+        {
+            foreach (var backup in _broadcast.Awaited.ToList())
+            {
+                MarkDown(backup, effects);
+            }
+
+            RunBroadcasts(now, effects);
+        }
+    }
+
+    /// <summary>A heartbeat carries the value, so it also repeats a lost update and reinstates a backup.</summary>
+    private void SendHeartbeats(Effects<Message> effects)
+    {
+        foreach (var backup in settings.Peers)
+        {
+            var heartbeat = new UpdateId(_view, _lastId, Self, Requests: [], IsCommitted: false);
+            if (_broadcast is { Update: var update })
+            {
+                var mustWait = backup == update.Requester && !_broadcast.IncludesRequester;
+                heartbeat = mustWait ? heartbeat with { Id = update.FirstId - 1 } : update;
+            }
+
+            effects.Send(Address.Node(backup), heartbeat);
+        }
+    }
+
+    // Failover, step 1: a server without a primary probes the others. It starts a view only if a quorum has no
+    // primary either. A server that restarts or is cut off therefore does not depose a working primary.
+
+    private void LookForPrimary(Instant now, Effects<Message> effects)
+    {
+        EnterRole(_view == 0 ? Role.Recovering : Role.Searching, now);
+        SendToPeers(new Probe(settings.Incarnation), effects);
+        EvaluateStatuses(now, effects);
+    }
+
+    private void OnProbe(int sender, Probe probe, Effects<Message> effects)
+    {
+        var hasPrimary = _role is not (Role.Recovering or Role.Searching);
+        effects.Send(Address.Node(sender), new Status(probe.Incarnation, _hasState, hasPrimary, _view, _lastId));
+    }
+
+    private void OnStatus(int sender, Status status, Instant now, Effects<Message> effects)
+    {
+        if (_role is not (Role.Recovering or Role.Searching))
+        {
+            return;
+        }
+
+        _statuses[sender] = status;
+        if (status.HasState)
+        {
+            _down.Remove(sender);
+        }
+        else
+        {
+            MarkDown(sender, effects);
+        }
+
+        EvaluateStatuses(now, effects);
+    }
+
+    private void EvaluateStatuses(Instant now, Effects<Message> effects)
+    {
+        if (_role == Role.Recovering)
+        {
+            Recover(now, effects);
+        }
+
+        var withoutPrimary = 1 + _statuses.Values.Count(status => status is { HasState: true, HasPrimary: false });
+        if (_role == Role.Searching && withoutPrimary >= settings.Quorum && IsNextInLine(now))
+        {
+            StartView(now, effects);
+        }
+    }
+
+    /// <summary>The lowest-numbered live server takes over. Safety does not depend on this preference.</summary>
+    private bool IsNextInLine(Instant now)
+    {
+        if (Self == FirstServer || _foreign.Count > 0)
+        {
+            return Self == FirstServer;
+        }
+
+        // While the cluster starts, a server that refuses connections is probably just slower.
+        var lowerServersAreDown = _isReady && Enumerable.Range(1, Self - 1).All(_down.Contains);
+
+        // A live server may be unable to reach a quorum. The others then take their turns, one after another.
+        var turn = settings.FailureTimeout + ((Self - 2) * NodeSettings.TickInterval);
+        return lowerServersAreDown || now - _since >= turn;
+    }
+
+    // Failover, step 2: the candidate collects promises and values from a quorum.
+
+    private void StartView(Instant now, Effects<Message> effects)
+    {
+        var view = _statuses.Values.Select(status => status.View).Append(_view).Max() + 1;
+        while (OwnerOf(view) != Self)
+        {
+            view++;
+        }
+
+        // The view is stored before it is announced. After a restart, this server therefore chooses a higher one.
+        JoinView(view, effects);
+        EnterRole(Role.Candidate, now);
+        SendToPeers(new Prepare(view), effects);
+        OnPromise(Self, new Promise(view, _lastId), now, effects);
+    }
+
+    private void OnPrepare(int candidate, Prepare prepare, Instant now, Effects<Message> effects)
+    {
+        if (prepare.View >= _view)
+        {
+            Follow(prepare.View, now, effects);
+            effects.Send(Address.Node(candidate), new Promise(_view, _lastId));
+        }
+    }
+
+    private void OnPromise(int sender, Promise promise, Instant now, Effects<Message> effects)
+    {
+        if (_role != Role.Candidate || promise.View != _view)
+        {
+            return;
+        }
+
+        _down.Remove(sender);
+        _promises.Add(sender);
+        RaiseLastId(promise.LastId, effects);
+        if (_promises.Count < settings.Quorum)
+        {
+            return;
+        }
+
+        _role = Role.Primary;
+        effects.Print($"Server {Self} is the primary server");
+
+        // The first broadcast issues no ID. It brings all servers to the value from which this view continues.
+        StartBroadcast(Self, requests: [], now, effects);
+        RunBroadcasts(now, effects);
+        ForwardAll(_ => true, now, effects);
+    }
+
+    private void Follow(long view, Instant now, Effects<Message> effects)
+    {
+        var isNewPrimary = _role != Role.Backup || view > _view;
+        JoinView(view, effects);
+        _down.Remove(OwnerOf(view));
+        _since = now;
+        if (isNewPrimary)
+        {
+            EnterRole(Role.Backup, now);
+            ForwardAll(_ => true, now, effects);
+        }
+    }
+
+    // Recovery: a server with an empty directory cannot know whether it is new or has lost its disk.
+
+    /// <summary>Copies the highest view and value of all other servers, or initializes a new cluster.</summary>
+    /// <remarks>
+    /// A quorum of responses would not be enough. This server may have promised a view that only its candidate knows
+    /// of, and that candidate may still count the promise. Every view is stored by its owner before it is announced,
+    /// and every value by its primary, so the responses of all servers cover whatever this server has lost.
+    /// </remarks>
+    private void Recover(Instant now, Effects<Message> effects)
+    {
+        var statuses = _statuses.Values;
+        if (_hasState && statuses.Any(status => status.View > 0))
+        {
+            // This server has lost nothing. It has only missed the start of the first view.
+            _role = Role.Searching;
+            _since = now;
+            return;
+        }
+
+        var isNewCluster = statuses.All(status => status.View == 0);
+        var survivors = _statuses.Count(peer => peer.Value.HasState && CanRestoreFrom(peer.Key));
+        var hasEnoughCopies = isNewCluster || survivors >= NodeSettings.OverlapOf(settings.Servers);
+        if (statuses.Count < settings.Peers.Count || !(_hasState || hasEnoughCopies))
+        {
+            ReportWaiting(now, effects);
+            return;
+        }
+
+        if (!_hasState)
+        {
+            _hasState = true;
+            Persist(effects);
+            JoinView(statuses.Select(status => status.View).DefaultIfEmpty().Max(), effects);
+            RaiseLastId(statuses.Select(status => status.LastId).DefaultIfEmpty().Max(), effects);
+            SendToPeers(new Probe(settings.Incarnation), effects);
+        }
+
+        // The first view starts only when every server has state. Otherwise the slower servers of a new cluster would
+        // see a view, and conclude that they have lost their disks.
+        if (_view > 0 || statuses.All(status => status.HasState))
+        {
+            _role = Role.Searching;
+            _since = now;
+        }
+    }
+
+    private void ReportWaiting(Instant now, Effects<Message> effects)
+    {
+        if (!_hasReportedWaiting && !_hasState && now - _since >= 5 * settings.FailureTimeout)
+        {
+            _hasReportedWaiting = true;
+            effects.Print(
+                $"Server {Self} has no data. It waits until all other servers respond, and until either all are new "
+                    + $"or {NodeSettings.OverlapOf(settings.Servers)} of them have their data"
+            );
+        }
+    }
+
+    private void EnterRole(Role role, Instant now)
+    {
+        _role = role;
+        _since = now;
+        _statuses.Clear();
+        _promises.Clear();
+        _connected.Clear();
+        _queue.Clear();
+        _broadcast = null;
+        _hasReportedAllConnected = false;
+    }
+
+    private void JoinView(long view, Effects<Message> effects)
+    {
+        if (view > _view)
+        {
+            _view = view;
+            Persist(effects);
+        }
+    }
+
+    private void RaiseLastId(long id, Effects<Message> effects)
+    {
+        if (id > _lastId)
+        {
+            effects.Print($"Updated id from {_lastId} to {id} on server {Self}");
+            _lastId = id;
+            Persist(effects);
+        }
+    }
+
+    private void Persist(Effects<Message> effects) =>
+        effects.PersistSnapshot(new ServerState(Protocol.Primary, settings.Servers, _view, _lastId).Encode());
+
+    private void MarkConnected(int backup, Effects<Message> effects)
+    {
+        _down.Remove(backup);
+        if (_connected.Add(backup))
+        {
+            effects.Print($"Primary Server created an connection to server {backup}");
+        }
+
+        if (_connected.Count == settings.Peers.Count && !_hasReportedAllConnected)
+        {
+            _hasReportedAllConnected = true;
+            effects.Print("Primary server got details of all other servers");
+        }
+    }
+
+    private void MarkDown(int server, Effects<Message> effects)
+    {
+        _down.Add(server);
+        _broadcast?.Awaited.Remove(server);
+        if (_connected.Remove(server))
+        {
+            effects.Print($"Primary server lost its connection to server {server}");
+        }
+    }
+
+    private void ReportReady(Effects<Message> effects)
+    {
+        if (!_isReady)
+        {
+            _isReady = true;
+            effects.Print($"Server {Self} is READY");
+        }
+    }
+
+    private void SendToPeers(Message message, Effects<Message> effects)
+    {
+        foreach (var peer in settings.Peers)
+        {
+            effects.Send(Address.Node(peer), message);
+        }
+    }
+
+    /// <summary>The update that the primary is broadcasting. There is at most one at a time.</summary>
+    private sealed record Broadcast(UpdateId Update, Instant StartedAt)
+    {
+        public HashSet<int> StoredBy { get; } = [];
+
+        /// <summary>The live backups that must acknowledge before the requesting server is updated.</summary>
+        public HashSet<int> Awaited { get; } = [];
+
+        /// <summary>Whether the requesting server has been asked to store the update before it is committed.</summary>
+        public bool IncludesRequester { get; set; }
+    }
+}

@@ -1,0 +1,48 @@
+namespace Ordo.Classics.Core.Primary;
+
+/// <summary>The primary's queue. It yields one batch of requests from each server in rotation.</summary>
+internal sealed class RequestQueue
+{
+    public const int MaxBatch = 128;
+
+    private readonly Dictionary<int, SortedSet<long>> _requests = [];
+    private readonly Queue<int> _rotation = [];
+
+    public bool IsEmpty => _rotation.Count == 0;
+
+    /// <summary>Adds a request. It returns false if the request is already queued or the server has too many.</summary>
+    public bool TryEnqueue(int server, long request)
+    {
+        if (!_requests.TryGetValue(server, out var requests))
+        {
+            requests = _requests[server] = [];
+            _rotation.Enqueue(server);
+        }
+
+        return requests.Count < WaitingClients.MaxRequests && requests.Add(request);
+    }
+
+    public (int Server, IReadOnlyList<long> Requests) DequeueBatch()
+    {
+        var server = _rotation.Dequeue();
+        var requests = _requests[server];
+        var batch = requests.Take(MaxBatch).ToList();
+        requests.ExceptWith(batch);
+        if (requests.Count > 0)
+        {
+            _rotation.Enqueue(server);
+        }
+        else
+        {
+            _requests.Remove(server);
+        }
+
+        return (server, batch);
+    }
+
+    public void Clear()
+    {
+        _requests.Clear();
+        _rotation.Clear();
+    }
+}

@@ -1,0 +1,238 @@
+using Ordo.Primitives;
+
+namespace Ordo.Classics.Core.Sequencer;
+
+// Total order broadcast with a fixed sequencer, in the unicast-broadcast variant. See section 4.1 of Défago, Schiper
+// and Urbán, "Total Order Broadcast and Multicast Algorithms: Taxonomy and Survey", ACM Computing Surveys 36(4), 2004.
+//
+// A client sends a request to the sequencer. The sequencer assigns the next sequence number and broadcasts it. Each
+// server holds numbers back in a priority queue and delivers them in order. In this system a request has no content, so
+// its sequence number, called the ID, is the whole message.
+//
+// The paper assumes reliable channels. ServerProgress provides them by resending what a server has missed.
+
+/// <summary>The sequencer. It numbers requests, broadcasts the IDs, and answers the clients.</summary>
+internal sealed class SequencerNode : INode<SequencerMessage>
+{
+    /// <summary>How long a server may be silent before clients stop waiting for it.</summary>
+    public static readonly TimeSpan AcknowledgmentTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>How many positions of servers outside the configuration are kept. The highest ones remain.</summary>
+    public const int MaxFormerServers = 1000;
+
+    private readonly Dictionary<long, ServerProgress> _servers;
+
+    /// <summary>
+    /// The positions of servers that are no longer configured, by port. Without its position, a server that returns
+    /// would get all IDs again.
+    /// </summary>
+    private readonly Dictionary<int, long> _formerServers;
+
+    /// <summary>The clients that await a response, ordered by ID. The host limits their number.</summary>
+    private readonly Queue<(Address Client, long Id)> _waiting = [];
+
+    private long _lastIssued;
+    private long _lastAnswered;
+
+    /// <param name="ports">The ports of the servers, which are also their node numbers.</param>
+    /// <param name="records">The persisted records.</param>
+    /// <param name="window">How many IDs may await the acknowledgment of one server.</param>
+    /// <exception cref="FormatException">The records are not those of a sequencer.</exception>
+    public SequencerNode(IEnumerable<int> ports, IReadOnlyList<byte[]> records, int window = ServerProgress.MaxInFlight)
+    {
+        var saved = SequencerRecord.Read(records);
+        _lastIssued = saved.LastIssued;
+        _lastAnswered = saved.LastAnswered;
+        _servers = ports.ToDictionary(
+            port => (long)port,
+            port => new ServerProgress(port, saved.Acknowledged.GetValueOrDefault(port), window)
+        );
+        _formerServers = saved
+            .Acknowledged.Where(server => !_servers.ContainsKey(server.Key))
+            .OrderByDescending(server => server.Value)
+            .Take(MaxFormerServers)
+            .ToDictionary();
+    }
+
+    public Instant NextTick =>
+        _servers.Values.Aggregate(Instant.Forever, (due, server) => Instant.Min(due, DueAt(server)));
+
+    /// <summary>Sends the IDs again that were issued before a crash and have not been acknowledged.</summary>
+    public void Start(Instant now, Effects<SequencerMessage> effects)
+    {
+        foreach (var server in _servers.Values)
+        {
+            server.IsLive = HasCaughtUp(server);
+            server.SendMissing(_lastIssued, now, effects);
+        }
+    }
+
+    public void Receive(Address from, SequencerMessage message, Instant now, Effects<SequencerMessage> effects)
+    {
+        switch (message.Kind)
+        {
+            case SequencerMessageKind.Request:
+                OnRequest(from, now, effects);
+                break;
+            case SequencerMessageKind.Acknowledgment:
+                OnAcknowledgment(_servers[from.Number], message.Id, now, effects);
+                break;
+            case SequencerMessageKind.Unanswered:
+                _servers[from.Number].OnUnanswered(message.Id, now, effects);
+                SkipIfFailed(_servers[from.Number], now, effects);
+                break;
+            default:
+                throw new ArgumentException($"The sequencer cannot receive {message}.", nameof(message));
+        }
+
+        AnswerClients(effects);
+    }
+
+    public void OnDisconnected(Address peer, Instant now, Effects<SequencerMessage> effects)
+    {
+        _servers[peer.Number].OnDisconnected(now);
+        SkipIfFailed(_servers[peer.Number], now, effects);
+        AnswerClients(effects);
+    }
+
+    public void Tick(Instant now, Effects<SequencerMessage> effects)
+    {
+        foreach (var server in _servers.Values)
+        {
+            server.Tick(now, effects);
+            SkipIfFailed(server, now, effects);
+        }
+
+        AnswerClients(effects);
+    }
+
+    private static Instant DueAt(ServerProgress server) =>
+        server.IsLive ? Instant.Min(server.NextTick, server.WaitingSince + AcknowledgmentTimeout) : server.NextTick;
+
+    private static void SkipIfFailed(ServerProgress server, Instant now, Effects<SequencerMessage> effects)
+    {
+        var isSilent = server.WaitingSince + AcknowledgmentTimeout <= now;
+        if (server.IsLive && (server.IsRecovering || isSilent))
+        {
+            server.IsLive = false;
+            effects.Print($"Server {server.Port} has not acknowledged an ID. Clients no longer wait for it.");
+        }
+    }
+
+    private void OnRequest(Address client, Instant now, Effects<SequencerMessage> effects)
+    {
+        // The counter is durable before the ID leaves this node, so no restart can issue the ID again.
+        _lastIssued++;
+        Persist(effects);
+        _waiting.Enqueue((client, _lastIssued));
+        foreach (var server in _servers.Values)
+        {
+            server.SendMissing(_lastIssued, now, effects);
+        }
+    }
+
+    private void OnAcknowledgment(ServerProgress server, long id, Instant now, Effects<SequencerMessage> effects)
+    {
+        // Anyone can send IDs to a server, so it may report one that has not been issued yet.
+        server.OnAcknowledgment(Math.Min(id, _lastIssued), now);
+        server.SendMissing(_lastIssued, now, effects);
+        if (!server.IsLive && HasCaughtUp(server))
+        {
+            server.IsLive = true;
+            Persist(effects);
+            effects.Print($"Server {server.Port} has caught up. Clients wait for it again.");
+        }
+    }
+
+    /// <summary>
+    /// A server counts as live only once it has every ID that a client has received. Otherwise the next client would
+    /// have to wait for the server's whole backlog.
+    /// </summary>
+    private bool HasCaughtUp(ServerProgress server) => !server.IsRecovering && server.Acknowledged >= _lastAnswered;
+
+    /// <summary>Answers the clients whose IDs every live server has delivered.</summary>
+    private void AnswerClients(Effects<SequencerMessage> effects)
+    {
+        var deliveredByAll = _servers.Values.Min(server => server.IsLive ? server.Acknowledged : _lastIssued);
+        var answeredBefore = _lastAnswered;
+        while (_waiting.TryPeek(out var next) && next.Id <= deliveredByAll)
+        {
+            _waiting.Dequeue();
+            _lastAnswered = next.Id;
+            effects.Send(next.Client, SequencerMessage.Response(next.Id));
+        }
+
+        // Uniqueness does not depend on this write. It saves the acknowledgments, so that a restart resends only the
+        // IDs that were in flight. See ServerProgress for why duplicates are worth avoiding.
+        if (_lastAnswered > answeredBefore)
+        {
+            Persist(effects);
+        }
+    }
+
+    private void Persist(Effects<SequencerMessage> effects)
+    {
+        var acknowledged = new Dictionary<int, long>(_formerServers);
+        foreach (var server in _servers.Values)
+        {
+            acknowledged[server.Port] = server.Acknowledged;
+        }
+
+        effects.PersistSnapshot(new SequencerRecord(_lastIssued, _lastAnswered, acknowledged).ToBytes());
+    }
+}
+
+/// <summary>A server. It delivers the IDs 1, 2, 3, ... in this order, even if they arrive in another.</summary>
+/// <remarks>To deliver an ID is to record it durably as the server's position, and then to acknowledge it.</remarks>
+/// <param name="records">The persisted records.</param>
+internal sealed class ServerNode(IReadOnlyList<byte[]> records) : INode<SequencerMessage>
+{
+    public const int MaxHeldBack = 1024;
+
+    /// <summary>The IDs that arrived early, lowest first, each with the connection that carried it.</summary>
+    private readonly PriorityQueue<(Address Sender, long Id), long> _holdBackQueue = new();
+
+    /// <summary>The last ID that was delivered, or 0.</summary>
+    public long Delivered { get; private set; } = ServerRecord.Read(records).Delivered;
+
+    public Instant NextTick => Instant.Forever;
+
+    public void Receive(Address from, SequencerMessage message, Instant now, Effects<SequencerMessage> effects)
+    {
+        _holdBackQueue.Enqueue((from, message.Id), message.Id);
+        while (_holdBackQueue.TryPeek(out var lowest, out _) && lowest.Id <= Delivered + 1)
+        {
+            _holdBackQueue.Dequeue();
+            if (lowest.Id == Delivered + 1)
+            {
+                Delivered = lowest.Id;
+                effects.PersistSnapshot(new ServerRecord(Delivered).ToBytes());
+            }
+
+            // A duplicate is acknowledged too, because the first acknowledgment may have been lost.
+            effects.Send(lowest.Sender, SequencerMessage.Acknowledgment(lowest.Id));
+        }
+
+        if (_holdBackQueue.Count > MaxHeldBack)
+        {
+            DropHighest(effects);
+        }
+    }
+
+    public void Start(Instant now, Effects<SequencerMessage> effects) { }
+
+    public void OnDisconnected(Address peer, Instant now, Effects<SequencerMessage> effects) { }
+
+    public void Tick(Instant now, Effects<SequencerMessage> effects) { }
+
+    /// <summary>
+    /// A full queue drops its highest ID instead of the newest one. A flood of IDs whose turn never comes therefore
+    /// cannot keep out the IDs that are about to be delivered.
+    /// </summary>
+    private void DropHighest(Effects<SequencerMessage> effects)
+    {
+        var highest = _holdBackQueue.UnorderedItems.MaxBy(item => item.Priority).Element;
+        _holdBackQueue.Remove(highest, out _, out _);
+        effects.Send(highest.Sender, SequencerMessage.Unanswered(highest.Id));
+    }
+}

@@ -1,0 +1,211 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using System.Threading.Channels;
+using Ordo.Olympics.Core;
+
+namespace Ordo.Olympics.Api;
+
+/// <summary>Runs <see cref="RingElection"/> and <see cref="BerkeleyClocks"/> over HTTP for one server.</summary>
+/// <param name="load">Returns the server's current load. The server with the lowest load becomes the leader.</param>
+internal sealed class RingMember(
+    Registry registry,
+    RingSettings settings,
+    Func<int> load,
+    GamesClock clock,
+    Peers peers,
+    Action<string> print
+)
+{
+    private const int MaxQueuedElections = 16;
+    private const int MaxCandidates = 64;
+    private const double MaxSeconds = 1e9;
+
+    /// <summary>Smaller clock corrections, in seconds, are rounding errors and are not printed.</summary>
+    private const double MinPrintedCorrection = 0.001;
+
+    private readonly Channel<IReadOnlyList<Candidate>> _elections = Channel.CreateBounded<IReadOnlyList<Candidate>>(
+        new BoundedChannelOptions(MaxQueuedElections) { FullMode = BoundedChannelFullMode.DropOldest }
+    );
+
+    /// <summary>The leader that the last coordinator message to this process named.</summary>
+    private string? _coordinator;
+
+    /// <summary>Whether a caller of <c>newElection</c> awaits a result. Periodic elections print none.</summary>
+    private bool _isResultRequested;
+
+    /// <summary>The registry has the last word, because a coordinator message can be lost.</summary>
+    private bool IsLeader =>
+        Volatile.Read(ref _coordinator) == registry.Self
+        && registry.IsCurrent
+        && registry.Read(all => all.Leader) == registry.Self;
+
+    /// <summary>Adds the endpoints of the election and of clock synchronization.</summary>
+    public void AddTo(Dictionary<(string, int), Method> methods)
+    {
+        methods[("newElection", 0)] = async _ =>
+        {
+            // If the lock is taken, the caller may be its holder: the source's servers take it before they call this.
+            await registry.SubmitAsync(new ServerChange.Lock());
+            print($"Election requested at {registry.Self}");
+            Volatile.Write(ref _isResultRequested, true);
+            _elections.Writer.TryWrite([]);
+            return [];
+        };
+        methods[("passElection", GetInterface.Any)] = arguments =>
+        {
+            _elections.Writer.TryWrite(ParseCandidates(arguments));
+            return new([]);
+        };
+        methods[("coordinatorMessage", 1)] = arguments => OnCoordinatorAsync(arguments[0]);
+        methods[("getClock", 1)] = arguments =>
+            new(new JsonObject { ["clock"] = Format(clock.Report(Seconds(arguments[0]))) });
+        methods[("setClock", 1)] = arguments =>
+        {
+            SetClock(Seconds(arguments[0]), leaderOffset: null);
+            return new([]);
+        };
+        methods[("setClock", 2)] = arguments =>
+        {
+            SetClock(Seconds(arguments[0]), Seconds(arguments[1]));
+            return new([]);
+        };
+    }
+
+    /// <summary>Starts an election in every period in which this server gets the election lock.</summary>
+    public async Task StartElectionsAsync(CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(settings.ElectionPeriod);
+        while (await timer.WaitForNextTickAsync(stop))
+        {
+            if (await registry.SubmitAsync(new ServerChange.Lock()) is not null)
+            {
+                _elections.Writer.TryWrite([]);
+            }
+        }
+    }
+
+    /// <summary>Passes each election message on, or announces the leader if it has completed the ring.</summary>
+    public async Task PassElectionsAsync(CancellationToken stop)
+    {
+        await foreach (var message in _elections.Reader.ReadAllAsync(stop))
+        {
+            var (next, leader) = RingElection.Receive(message, new Candidate(registry.Self, load()));
+            if (leader is null)
+            {
+                await SendToSuccessorAsync(next, stop);
+                continue;
+            }
+
+            var election = registry.Read(all => all.Elections);
+            await Task.WhenAll(
+                registry.Ring.Select(server => peers.AskAsync(server.Address, $"coordinatorMessage/{leader.Id}", stop))
+            );
+            if (message[0].Id == registry.Self && Interlocked.Exchange(ref _isResultRequested, false))
+            {
+                print($"Election started by {registry.Self} chose {leader.Id} with load {leader.Load}");
+            }
+
+            await registry.SubmitAsync(new ServerChange.Unlock(election));
+        }
+    }
+
+    /// <summary>Runs a round of the Berkeley algorithm in every period in which this server is the leader.</summary>
+    public async Task SynchronizeClocksAsync(CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(settings.SyncPeriod);
+        while (await timer.WaitForNextTickAsync(stop))
+        {
+            if (IsLeader)
+            {
+                await RunClockRoundAsync(stop);
+            }
+        }
+    }
+
+    private static string Format(double seconds) => seconds.ToString("0.######", CultureInfo.InvariantCulture);
+
+    private static double Seconds(string text) => Arguments.Number(text, -MaxSeconds, MaxSeconds);
+
+    /// <summary>Parses the addresses of the candidates, which are followed by their loads.</summary>
+    private static List<Candidate> ParseCandidates(string[] arguments)
+    {
+        var count = arguments.Length / 2;
+        if (count is 0 or > MaxCandidates || arguments.Length % 2 != 0)
+        {
+            throw Arguments.Invalid(string.Join('/', arguments));
+        }
+
+        var ids = arguments[..count].Select(Arguments.Address);
+        var loads = arguments[count..].Select(text => (int)Arguments.Integer(text, int.MaxValue));
+        return [.. ids.Zip(loads, (id, candidateLoad) => new Candidate(id, candidateLoad))];
+    }
+
+    private async ValueTask<JsonObject> OnCoordinatorAsync(string leader)
+    {
+        var isKnown = registry.Read(all => all.Leader) == leader;
+        if (!isKnown && await registry.SubmitAsync(new ServerChange.Elect(leader)) is null)
+        {
+            throw new RequestException($"No server with address {leader} found");
+        }
+
+        var previous = Interlocked.Exchange(ref _coordinator, leader);
+        if (leader == registry.Self && previous != leader)
+        {
+            print($"I am the leader {leader}");
+        }
+
+        return [];
+    }
+
+    private async Task SendToSuccessorAsync(IReadOnlyList<Candidate> message, CancellationToken stop)
+    {
+        var ids = string.Join('/', message.Select(candidate => candidate.Id));
+        var loads = string.Join('/', message.Select(candidate => candidate.Load));
+        var ring = registry.Ring.Select(server => server.Address).ToList();
+        foreach (var successor in RingElection.Successors(registry.Self, ring))
+        {
+            if (await peers.AskAsync(successor, $"passElection/{ids}/{loads}", stop) is not null)
+            {
+                return;
+            }
+        }
+    }
+
+    private async Task RunClockRoundAsync(CancellationToken stop)
+    {
+        var offset = clock.Offset;
+        var others = registry.Ring.Select(server => server.Address).Where(address => address != registry.Self).ToList();
+        var responses = await Task.WhenAll(others.Select(address => GetDifferenceAsync(address, offset, stop)));
+        var reachable = others.Where((_, index) => responses[index] is not null).ToList();
+        List<double> differences = [0, .. responses.OfType<double>()];
+
+        var average = BerkeleyClocks.Average(differences, settings.MaxSpread);
+        var request = $"setClock/{Format(average)}/{Format(offset)}";
+        var confirmations = await Task.WhenAll(reachable.Select(address => peers.AskAsync(address, request, stop)));
+        SetClock(average, offset);
+
+        var anyClockMoved = differences.Exists(difference => Math.Abs(average - difference) > MinPrintedCorrection);
+        if (anyClockMoved && confirmations.Count(Peers.IsSuccess) == others.Count)
+        {
+            print($"All slaves changed with offset {Format(average)}");
+        }
+    }
+
+    /// <summary>Returns another server's clock minus this one's, or null if it gives no valid response.</summary>
+    private async Task<double?> GetDifferenceAsync(string server, double offset, CancellationToken stop)
+    {
+        var response = await peers.AskAsync(server, $"getClock/{Format(offset)}", stop);
+        var isNumber = double.TryParse($"{response?["clock"]}", CultureInfo.InvariantCulture, out var difference);
+        return isNumber && Math.Abs(difference) < MaxSeconds ? difference : null;
+    }
+
+    private void SetClock(double average, double? leaderOffset)
+    {
+        var before = clock.Offset;
+        var after = clock.Adjust(average, leaderOffset);
+        if (Math.Abs(after - before) > MinPrintedCorrection)
+        {
+            print($"Setting new time offset of {registry.Self} = {Format(after)}");
+        }
+    }
+}

@@ -1,0 +1,26 @@
+namespace Ordo.Olympics.Core;
+
+/// <summary>One round of the Berkeley clock synchronization algorithm.</summary>
+/// <remarks>
+/// See Gusella and Zatti, "The Accuracy of the Clock Synchronization Achieved by TEMPO in Berkeley UNIX 4.3BSD", 1989.
+/// The leader asks every server how far its clock is from the leader's, and averages these differences. Every server,
+/// including the leader, then moves its clock to that average.
+/// </remarks>
+internal static class BerkeleyClocks
+{
+    /// <summary>Returns the average of the largest set of clocks that are close together.</summary>
+    /// <param name="differences">Each clock minus the leader's, in seconds. The leader's own 0 comes first.</param>
+    /// <param name="maxSpread">
+    /// How far apart correct clocks can be, in seconds. It must cover clocks that were never synchronized. Otherwise
+    /// each of them counts as faulty, and all servers merely copy the leader's clock.
+    /// </param>
+    public static double Average(IReadOnlyCollection<double> differences, double maxSpread) =>
+        differences
+            .Select(lowest => differences.Where(other => other >= lowest && other - lowest <= maxSpread).ToList())
+            .MaxBy(close => close.Count)!
+            .Average();
+
+    /// <summary>Returns a server's offset after the round, which is the leader's old offset plus the average.</summary>
+    /// <param name="difference">The difference that the server reported in this round.</param>
+    public static double Adjusted(double offset, double difference, double average) => offset + average - difference;
+}

@@ -1,0 +1,34 @@
+namespace Ordo.Olympics.Core;
+
+/// <summary>A server that takes part in an election.</summary>
+/// <param name="Id">Its address.</param>
+/// <param name="Load">The number of clients of a front end, or of requests in progress at the database.</param>
+internal sealed record Candidate(string Id, int Load);
+
+/// <summary>The ring election algorithm (Tanenbaum and van Steen, "Distributed Systems", "A ring algorithm").</summary>
+/// <remarks>
+/// An election message travels around the ring, and each server appends itself. A server that finds itself in the
+/// message knows that it has passed every live server. It announces the candidate with the lowest load.
+/// </remarks>
+internal static class RingElection
+{
+    /// <summary>Handles an election message. An empty message starts an election.</summary>
+    /// <returns>The message to pass on, or the leader to announce if the message has completed the ring.</returns>
+    public static (IReadOnlyList<Candidate> Message, Candidate? Leader) Receive(
+        IReadOnlyList<Candidate> message,
+        Candidate self
+    )
+    {
+        if (message.All(candidate => candidate.Id != self.Id))
+        {
+            return ([.. message, self], null);
+        }
+
+        var byLoad = message.OrderBy(candidate => candidate.Load);
+        return (message, byLoad.ThenBy(candidate => candidate.Id, StringComparer.Ordinal).First());
+    }
+
+    /// <summary>Returns the servers to try until one accepts the message. The last is the sender itself.</summary>
+    public static IEnumerable<string> Successors(string self, IReadOnlyList<string> ring) =>
+        [.. ring.SkipWhile(server => server != self).Skip(1), .. ring.TakeWhile(server => server != self), self];
+}

@@ -1,0 +1,174 @@
+using System.Diagnostics.CodeAnalysis;
+
+namespace Ordo.Systems.Core;
+
+/// <summary>One member's part in Lamport's totally ordered multicast.</summary>
+/// <remarks>
+/// <para>
+/// See Leslie Lamport, "Time, Clocks, and the Ordering of Events in a Distributed System", CACM 21(7), 1978. A sender
+/// stamps each message with its logical clock and sends it to all members. Each member puts the message in a hold-back
+/// queue that is ordered by timestamp, and sends an acknowledgment to all members. A member delivers the head of its
+/// queue once every member has acknowledged it.
+/// </para>
+/// <para>
+/// No earlier message can arrive after that. A member that acknowledges a message has advanced its clock past the
+/// message's time, so whatever it multicasts later has a larger timestamp. Whatever it multicast before has already
+/// arrived, because channels are FIFO. For the same reason one acknowledgment covers all earlier messages of the same
+/// sender, and a message counts as its sender's own acknowledgment.
+/// </para>
+/// <para>
+/// The caller sends what <see cref="Multicast"/> and <see cref="ReceiveMessage"/> return to every other member, over
+/// channels that neither reorder nor skip anything. Duplicates are harmless. After a channel may have lost something,
+/// the caller first sends <see cref="Retransmission"/> on it. A caller that restarts must store <see cref="GetState"/>
+/// before it sends, atomically with the effects of the messages that it has delivered.
+/// </para>
+/// <para>
+/// The algorithm tolerates no failure: nothing is delivered while any member is down. The caller must limit the length
+/// of the queue, by not multicasting while too many of its own messages are held back.
+/// </para>
+/// </remarks>
+/// <typeparam name="T">The application's payload.</typeparam>
+public sealed class TotallyOrderedMulticast<T>
+{
+    private readonly int _self;
+    private readonly SortedSet<int> _members;
+    private readonly SortedSet<MulticastMessage<T>> _holdBackQueue = new(
+        Comparer<MulticastMessage<T>>.Create((left, right) => left.Timestamp.CompareTo(right.Timestamp))
+    );
+
+    /// <summary>The time of the latest message of each sender that each member is known to have received.</summary>
+    private readonly Dictionary<(int Member, int Sender), long> _acknowledged = [];
+
+    /// <summary>Creates a new member, or resumes one from its stored state.</summary>
+    /// <param name="members">The numbers of all members, including this one.</param>
+    /// <param name="self">The number of this member.</param>
+    /// <param name="state">What <see cref="GetState"/> returned before the restart, or null for a new member.</param>
+    public TotallyOrderedMulticast(IEnumerable<int> members, int self, MulticastState<T>? state = null)
+    {
+        _self = self;
+        _members = [.. members];
+        if (!_members.Contains(self))
+        {
+            throw new ArgumentException($"Member {self} is not in the list of members.", nameof(members));
+        }
+
+        if (state is not null)
+        {
+            Clock = state.Clock;
+            _holdBackQueue.UnionWith(state.HoldBackQueue);
+            foreach (var ack in state.Acks)
+            {
+                RecordAck(ack.Member, ack.Message);
+            }
+        }
+    }
+
+    /// <summary>The logical clock.</summary>
+    public long Clock { get; private set; }
+
+    /// <summary>The messages that were received but not yet delivered, in timestamp order.</summary>
+    public IReadOnlyCollection<MulticastMessage<T>> HoldBackQueue => _holdBackQueue;
+
+    /// <summary>Stamps a new message and queues it here.</summary>
+    /// <returns>The message to send to every other member.</returns>
+    public MulticastMessage<T> Multicast(T payload)
+    {
+        Clock++;
+        var message = new MulticastMessage<T>(new LamportTimestamp(Clock, _self), payload);
+        HoldBack(message);
+        return message;
+    }
+
+    /// <summary>Queues another member's message, unless it was received before.</summary>
+    /// <remarks>The caller checks that the sender is or was a member, and that the time is plausible.</remarks>
+    /// <returns>The acknowledgment to send to every other member.</returns>
+    public MulticastAck ReceiveMessage(MulticastMessage<T> message)
+    {
+        if (!HasAcknowledged(_self, message.Timestamp))
+        {
+            AdvanceClock(message.Timestamp.Time);
+            HoldBack(message);
+        }
+
+        return new MulticastAck(_self, Clock, message.Timestamp);
+    }
+
+    /// <summary>Records another member's acknowledgment, which may arrive before the message itself.</summary>
+    /// <remarks>The caller checks that it names only members, and that its clock is plausible.</remarks>
+    public void ReceiveAck(MulticastAck ack)
+    {
+        if (ack.Member != _self && !HasAcknowledged(ack.Member, ack.Message))
+        {
+            AdvanceClock(ack.Clock);
+            RecordAck(ack.Member, ack.Message);
+        }
+    }
+
+    /// <summary>Removes the head of the queue if every member has acknowledged it.</summary>
+    /// <returns>Whether a message was delivered. Call this after every input, until it returns false.</returns>
+    public bool TryDeliver([NotNullWhen(true)] out MulticastMessage<T>? message)
+    {
+        if (_holdBackQueue.Min is { } head && _members.All(member => HasAcknowledged(member, head.Timestamp)))
+        {
+            _holdBackQueue.Remove(head);
+            message = head;
+            return true;
+        }
+
+        message = null;
+        return false;
+    }
+
+    /// <summary>Returns whether a member is known to have received a message.</summary>
+    public bool HasAcknowledged(int member, LamportTimestamp message) =>
+        _acknowledged.GetValueOrDefault((member, message.Sender)) >= message.Time;
+
+    /// <summary>Stops waiting for a member's acknowledgments.</summary>
+    /// <remarks>
+    /// This is not part of Lamport's algorithm. Before it calls <see cref="TryDeliver"/> again, the caller must make
+    /// sure that all remaining members have received the same messages of the removed member.
+    /// </remarks>
+    public void RemoveMember(int member) => _members.Remove(member);
+
+    /// <summary>Returns everything from this member that another member may still lack.</summary>
+    /// <remarks>
+    /// Send the messages first and then the acknowledgments. Delivered messages need no retransmission, because every
+    /// member has acknowledged them. The result depends on nothing that was sent earlier, so it is safe to receive it
+    /// as a whole at any later time, and any number of times.
+    /// </remarks>
+    public (IReadOnlyList<MulticastMessage<T>> Messages, IReadOnlyList<MulticastAck> Acks) Retransmission()
+    {
+        var messages = _holdBackQueue.Where(message => message.Timestamp.Sender == _self);
+        var acks = LatestAcks().Where(ack => ack.Member == _self && ack.Message.Sender != _self);
+        return ([.. messages], [.. acks]);
+    }
+
+    /// <summary>Returns a copy of the state, from which the constructor resumes this member.</summary>
+    public MulticastState<T> GetState() => new(Clock, [.. _holdBackQueue], [.. LatestAcks()]);
+
+    private void AdvanceClock(long received) => Clock = checked(Math.Max(Clock, received) + 1);
+
+    private void HoldBack(MulticastMessage<T> message)
+    {
+        _holdBackQueue.Add(message);
+        RecordAck(message.Timestamp.Sender, message.Timestamp);
+        RecordAck(_self, message.Timestamp);
+    }
+
+    private void RecordAck(int member, LamportTimestamp message)
+    {
+        if (!HasAcknowledged(member, message))
+        {
+            _acknowledged[(member, message.Sender)] = message.Time;
+        }
+    }
+
+    private IEnumerable<MulticastAck> LatestAcks() =>
+        _acknowledged
+            .OrderBy(entry => entry.Key)
+            .Select(entry => new MulticastAck(
+                entry.Key.Member,
+                Clock,
+                new LamportTimestamp(entry.Value, entry.Key.Sender)
+            ));
+}

@@ -1,0 +1,143 @@
+using Ordo.Shared;
+
+namespace Ordo.Systems.Hosting;
+
+/// <summary>Limits the incoming connections of several servers, and closes old ones to admit new ones.</summary>
+/// <remarks>
+/// <para>
+/// If a full table rejected new connections, anyone could lock out clients and peers by opening connections and staying
+/// silent. Instead, each server has two queues. One holds its connections that have not sent a request yet, in order of
+/// arrival. The other holds the rest, in order of their last request.
+/// </para>
+/// <para>
+/// A full table closes the first connection of the longest queue. A flood soon makes its own queue the longest, and
+/// then displaces only the connections in that queue. Silent connections thus spare those that are in use, and a flood
+/// on one server spares the others. A flood of requests does displace a long-lived stream on the same server.
+/// </para>
+/// </remarks>
+/// <param name="capacity">How many connections all servers together may have open.</param>
+public sealed class ConnectionTable(int capacity)
+{
+    private const int MinCapacity = 16;
+
+    private readonly Lock _lock = new();
+    private readonly HashSet<LinkedList<Entry>> _nonEmptyQueues = [];
+    private int _count;
+
+    /// <summary>
+    /// The table of this process. It may use half of the free file descriptors, which leaves the other half for
+    /// outgoing connections.
+    /// </summary>
+    public static ConnectionTable Shared { get; } =
+        new(Math.Max(MinCapacity, (FileDescriptorLimit.Read() - FileDescriptorLimit.Reserve) / 2));
+
+    public int Capacity => capacity;
+
+    /// <summary>Returns the limit of open files at which <see cref="Shared"/> has a given capacity.</summary>
+    public static int FileDescriptorsFor(int capacity) => FileDescriptorLimit.Reserve + (2 * capacity);
+
+    private void Enqueue(LinkedListNode<Entry> node, LinkedList<Entry> queue)
+    {
+        queue.AddLast(node);
+        _nonEmptyQueues.Add(queue);
+        _count++;
+    }
+
+    /// <summary>Returns false if the connection has already been removed.</summary>
+    private bool Remove(LinkedListNode<Entry> node)
+    {
+        if (node.List is not { } queue)
+        {
+            return false;
+        }
+
+        queue.Remove(node);
+        _count--;
+        if (queue.Count == 0)
+        {
+            _nonEmptyQueues.Remove(queue);
+        }
+
+        return true;
+    }
+
+    /// <summary>The connections of one server.</summary>
+    /// <param name="table">The table that this server shares with others.</param>
+    /// <param name="maxConnections">How many connections this server may have open.</param>
+    public sealed class Group(ConnectionTable table, int maxConnections)
+    {
+        private readonly LinkedList<Entry> _silent = new();
+        private readonly LinkedList<Entry> _active = new();
+
+        /// <summary>Adds a connection that has just been accepted. If a limit is reached, it closes another.</summary>
+        /// <param name="close">Closes the new connection. It may be called on any thread.</param>
+        /// <returns>The entry, which the caller disposes when the connection has ended.</returns>
+        public Entry Add(Action close)
+        {
+            var entry = new Entry(table, _active, close);
+            Entry? evicted;
+            lock (table._lock)
+            {
+                evicted = FindQueueToShorten()?.First!.Value;
+                if (evicted is not null)
+                {
+                    table.Remove(evicted.Node);
+                }
+
+                table.Enqueue(entry.Node, _silent);
+            }
+
+            evicted?.Close();
+            return entry;
+        }
+
+        private LinkedList<Entry>? FindQueueToShorten()
+        {
+            if (_silent.Count + _active.Count >= maxConnections)
+            {
+                return _silent.Count >= _active.Count ? _silent : _active;
+            }
+
+            return table._count >= table.Capacity ? table._nonEmptyQueues.MaxBy(queue => queue.Count) : null;
+        }
+    }
+
+    /// <summary>One open connection. <see cref="ServerPorts"/> provides it as a feature of the connection.</summary>
+    public sealed class Entry : IDisposable
+    {
+        private readonly ConnectionTable _table;
+        private readonly LinkedList<Entry> _activeQueue;
+
+        internal Entry(ConnectionTable table, LinkedList<Entry> activeQueue, Action close)
+        {
+            _table = table;
+            _activeQueue = activeQueue;
+            Close = close;
+            Node = new LinkedListNode<Entry>(this);
+        }
+
+        internal Action Close { get; }
+
+        internal LinkedListNode<Entry> Node { get; }
+
+        /// <summary>Records that the connection has carried a valid request.</summary>
+        public void MarkActive()
+        {
+            lock (_table._lock)
+            {
+                if (_table.Remove(Node))
+                {
+                    _table.Enqueue(Node, _activeQueue);
+                }
+            }
+        }
+
+        public void Dispose()
+        {
+            lock (_table._lock)
+            {
+                _table.Remove(Node);
+            }
+        }
+    }
+}

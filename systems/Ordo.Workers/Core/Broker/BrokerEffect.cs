@@ -1,0 +1,20 @@
+namespace Ordo.Workers.Core.Broker;
+
+/// <summary>What the broker wants done. Effects are carried out in their order.</summary>
+internal abstract record BrokerEffect
+{
+    private BrokerEffect() { }
+
+    /// <summary>Publish a text to all clients (client_outputs).</summary>
+    /// <param name="Text">UTF-8.</param>
+    public sealed record ToClients(byte[] Text) : BrokerEffect;
+
+    /// <summary>Answer one who sent something on client_inputs.</summary>
+    public sealed record ToClient(byte[][] Frames) : BrokerEffect;
+
+    /// <summary>Publish a line to all workers (worker_inputs).</summary>
+    public sealed record ToWorkers(byte[] Line) : BrokerEffect;
+
+    /// <summary>A line of the broker's console.</summary>
+    public sealed record Say(string Line) : BrokerEffect;
+}

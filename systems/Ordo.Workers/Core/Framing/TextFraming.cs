@@ -1,0 +1,78 @@
+using System.Diagnostics.CodeAnalysis;
+using Ordo.Primitives;
+using Ordo.Workers.Core.Arithmetic;
+
+namespace Ordo.Workers.Core.Framing;
+
+/// <summary>Numbers as decimal text.</summary>
+/// <remarks>
+/// Existing clients end a number by sending nothing more; so a request is complete at white space, at the end of the
+/// connection, or when nothing more has come for <see cref="Quiet"/>.
+/// </remarks>
+internal sealed class TextFraming : IRequestFraming
+{
+    /// <summary>
+    /// The least silence that the specification asks for, because each number of such a client waits so long.
+    /// </summary>
+    public static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>
+    /// The most bytes of a number: 20 hold any of 64 bit with its sign, the others are for zeros in front.
+    /// </summary>
+    public const int MaxLength = 64;
+
+    private readonly byte[] _pending = new byte[MaxLength];
+    private readonly Queue<PrimeRequest> _complete = new();
+    private int _length;
+    private bool _isTooLong;
+    private Instant _lastCame;
+
+    public Instant Deadline => _length > 0 ? _lastCame + Quiet : Instant.Forever;
+
+    public void Receive(ReadOnlySpan<byte> bytes, Instant now)
+    {
+        _lastCame = now;
+        foreach (var symbol in bytes)
+        {
+            if (IsWhiteSpace(symbol))
+            {
+                End();
+            }
+            else if (_length < MaxLength)
+            {
+                _pending[_length++] = symbol;
+            }
+            else
+            {
+                _isTooLong = true;
+            }
+        }
+    }
+
+    public void Tick(Instant now)
+    {
+        if (now >= Deadline)
+        {
+            End();
+        }
+    }
+
+    public void End()
+    {
+        if (_length == 0)
+        {
+            return;
+        }
+
+        _complete.Enqueue(
+            !_isTooLong && DecimalText.TryParse(_pending.AsSpan(0, _length), out var number)
+                ? new PrimeRequest(number)
+                : PrimeRequest.Invalid
+        );
+        (_length, _isTooLong) = (0, false);
+    }
+
+    public bool TryTake([NotNullWhen(true)] out PrimeRequest? request) => _complete.TryDequeue(out request);
+
+    private static bool IsWhiteSpace(byte symbol) => symbol is (byte)' ' or (>= (byte)'\t' and <= (byte)'\r');
+}

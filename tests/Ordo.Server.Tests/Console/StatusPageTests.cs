@@ -1,0 +1,171 @@
+using System.Net;
+using System.Text;
+using System.Text.RegularExpressions;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.WebConsole;
+
+public sealed partial class StatusPageTests(OneMember member) : IClassFixture<OneMember>
+{
+    private readonly Api _api = member.Api;
+
+    [Fact]
+    public async Task The_page_and_everything_it_names_is_there()
+    {
+        var page = await _api.GetAsync("/");
+        Assert.Equal((HttpStatusCode.OK, "text/html"), (page.Status, page.Type));
+        var named = Reference().Matches(page.Text).Select(match => match.Groups["path"].Value).ToList();
+        Assert.Contains("status.js", named);
+        foreach (var path in named)
+        {
+            Assert.Equal(HttpStatusCode.OK, (await _api.GetAsync(path)).Status);
+        }
+    }
+
+    [Theory]
+    [InlineData("/")]
+    [InlineData("/registers")]
+    [InlineData("/api.js")]
+    [InlineData("/status.js")]
+    [InlineData("/charts.js")]
+    [InlineData("/registers.js")]
+    public async Task Addresses_are_relative_so_that_the_pages_work_below_a_path_of_a_proxy(string path) =>
+        Assert.DoesNotMatch("""(href|src)="/|['`]/(v1|status)""", (await _api.GetAsync(path)).Text);
+
+    [Fact]
+    public async Task A_trailing_slash_is_redirected_because_relative_addresses_would_not_resolve() =>
+        Assert.Equal("../registers?name=a", (await _api.GetAsync("/registers/?name=a")).Header("Location"));
+
+    [Fact]
+    public async Task The_page_loads_nothing_from_elsewhere()
+    {
+        var page = await _api.GetAsync("/");
+        Assert.StartsWith(
+            "default-src 'none'; script-src 'self'",
+            page.Header("Content-Security-Policy"),
+            StringComparison.Ordinal
+        );
+        Assert.DoesNotContain("://", page.Text, StringComparison.Ordinal);
+    }
+
+    /// <summary>
+    /// With the longest hour there is, and beside the lists of the cluster, which the page asks for besides.
+    /// </summary>
+    [Fact]
+    public async Task All_that_the_page_loads_is_small()
+    {
+        const int MostBytes = 100_000;
+        string[] loaded =
+        [
+            "/",
+            "api.js",
+            .. Reference()
+                .Matches((await _api.GetAsync("/")).Text)
+                .Select(match => match.Groups["path"].Value)
+                .Where(path =>
+                    path.Contains('.', StringComparison.Ordinal) && !path.Contains('/', StringComparison.Ordinal)
+                )
+                .Distinct(),
+        ];
+        var bytes = LastHourTests.MostBytes;
+        foreach (var path in loaded)
+        {
+            bytes += (await _api.GetAsync(path)).Text.Length;
+        }
+
+        Assert.Equal(6, loaded.Length);
+        Assert.InRange(bytes, 10_000, MostBytes);
+    }
+
+    [Fact]
+    public async Task A_browser_that_has_the_page_does_not_load_it_again()
+    {
+        var first = await _api.GetAsync("/status.js");
+        var again = await _api.SendAsync("GET", "/status.js", headers: ("If-None-Match", first.Header("ETag")!));
+        Assert.Equal((HttpStatusCode.NotModified, ""), (again.Status, again.Text));
+    }
+
+    [Fact]
+    [Tier(TestTier.Integration)]
+    public async Task Nothing_on_the_page_scrolls_sideways_on_a_phone()
+    {
+        const string Chromium = "/usr/bin/chromium";
+        Prerequisite.Require(File.Exists(Chromium), "the package chromium");
+        using var folder = new TemporaryFolder();
+        await File.WriteAllTextAsync(folder["phone.html"], await OnPhoneAsync(), TestContext.Current.CancellationToken);
+        string[] options =
+        [
+            "--headless",
+            "--no-sandbox",
+            $"--user-data-dir={folder["profile"]}",
+            "--virtual-time-budget=10000",
+            "--dump-dom",
+        ];
+        var shown = await RunningProgram.RunAsync(folder.Path, Chromium, [.. options, folder["phone.html"]]);
+        Assert.EndsWith(
+            "<title>wider: none</title>",
+            Assert.Single(shown.Output, line => line.Contains("<title>", StringComparison.Ordinal)),
+            StringComparison.Ordinal
+        );
+    }
+
+    /// <summary>
+    /// The page 360 pixels wide, with the largest figures there are. Its title tells what is wider than its place.
+    /// </summary>
+    private async Task<string> OnPhoneAsync()
+    {
+        const string Answers = """
+            const members = [1, 2, 3].map(id => ({ id, role: 'unreachable', applied: 12345678901, address: '192.168.100.100:65535' }));
+            const sequences = [{ name: 'n'.repeat(200), last: 1, step: 1 }, { name: 'a', last: 9007199254740991, step: 1000000000 }];
+            const [rates, times] = [Array(360).fill(123456.78), Array(360).fill(12345.67)];
+            const hour = { everyMs: 10000, ids: rates, messages: rates, p50Ms: times, p99Ms: times, leader: rates.map((_, at) => at % 256) };
+            window.fetch = async path => ({ ok: true, json: async () => ({ 'v1/cluster': { leader: 1, term: 1, members }, 'status.json': hour })[path] ?? { sequences } });
+            """;
+        var (page, style) = ((await _api.GetAsync("/")).Text, (await _api.GetAsync("/status.css")).Text);
+        var (script, charts) = (await InlineAsync("/status.js"), await InlineAsync("/charts.js"));
+        page = page.Replace(
+                """<link rel="stylesheet" href="status.css">""",
+                $"<style>{style}</style>",
+                StringComparison.Ordinal
+            )
+            .Replace(
+                """<script type="module" src="status.js"></script>""",
+                $"<script>{Answers}</script><script type=\"module\">{script}</script>",
+                StringComparison.Ordinal
+            )
+            .Replace(
+                """<script type="module" src="charts.js"></script>""",
+                $"<script type=\"module\">{charts}</script>",
+                StringComparison.Ordinal
+            );
+        return $$"""
+            <!doctype html>
+            <title>waits</title>
+            <iframe width="360" height="3000" frameborder="0" srcdoc="{{WebUtility.HtmlEncode(page)}}"></iframe>
+            <script>
+              const look = () => {
+                const page = frames[0].document;
+                const wider = [...page.querySelectorAll('html, section, td, figure')].filter(each => each.scrollWidth > each.clientWidth);
+                document.title = page.querySelector('.sequences td') && page.querySelectorAll('svg[aria-label]').length === 4 ? `wider: ${wider.map(each => `${each.tagName} ${each.scrollWidth}`).join() || 'none'}` : 'waits';
+                setTimeout(look, 20);
+              };
+              look();
+            </script>
+            """;
+    }
+
+    /// <summary>Returns a script that imports api.js from a data URL, because the test page is a local file.</summary>
+    private async Task<string> InlineAsync(string path)
+    {
+        var module = Convert.ToBase64String(Encoding.UTF8.GetBytes((await _api.GetAsync("/api.js")).Text));
+        var script = (await _api.GetAsync(path)).Text;
+        return script.Replace("./api.js", $"data:text/javascript;base64,{module}", StringComparison.Ordinal);
+    }
+
+    [GeneratedRegex(
+        """(href|src)="(?<path>[^"]+)" """,
+        RegexOptions.ExplicitCapture | RegexOptions.IgnorePatternWhitespace,
+        matchTimeoutMilliseconds: Patterns.LimitMs
+    )]
+    private static partial Regex Reference();
+}

@@ -1,0 +1,87 @@
+using System.Net;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Http;
+
+/// <summary>Every cursor of the HTTP API identifies its topic.</summary>
+public sealed class TopicCursorTests(OneMember member) : IClassFixture<OneMember>
+{
+    private readonly Api _api = member.Api;
+
+    [Theory]
+    [InlineData("page", "")]
+    [InlineData("poll", "&wait=5m")]
+    [InlineData("consumer", "&as=mailer")]
+    [InlineData("local", "&read=local")]
+    public async Task Continuing_in_a_recreated_topic_is_rejected(string name, string query)
+    {
+        var topic = await PublishAsync($"recreated-{name}", "old");
+        var page = (await _api.GetAsync($"{topic}/messages?limit=9{query}")).Json;
+        Assert.Equal((string?)page["cursor"], (string?)page["messages"]![0]!["cursor"]);
+        await RecreateAsync(topic);
+
+        var rejected = await _api.GetAsync($"{topic}/messages?from={page["cursor"]}{query}");
+        Assert.Equal((HttpStatusCode.Gone, "history-gone"), (rejected.Status, rejected.Code));
+        Assert.Equal("{}", (await _api.GetAsync(topic)).Json["readers"]!.ToJsonString());
+        var resumed = await _api.GetAsync($"{topic}/messages?from={rejected.Json["cursor"]}{query}");
+        Assert.Equal("new 1", (string?)resumed.Json["messages"]![0]!["data"]);
+    }
+
+    [Fact]
+    public async Task A_consumer_that_continues_with_a_plain_offset_in_a_recreated_topic_is_rejected()
+    {
+        var topic = await PublishAsync("recreated-offset", "old");
+        var next = (await _api.GetAsync($"{topic}/messages?as=mailer")).Json["next"];
+        Assert.Equal(HttpStatusCode.OK, (await _api.GetAsync($"{topic}/messages?as=mailer&from={next}")).Status);
+        await RecreateAsync(topic);
+
+        var rejected = await _api.GetAsync($"{topic}/messages?as=mailer&from={next}");
+
+        Assert.Equal((HttpStatusCode.Gone, 1), (rejected.Status, (int)rejected.Json["next"]!));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("&wait=5m")]
+    [InlineData("&as=mailer")]
+    [InlineData("&read=local")]
+    public async Task An_offset_beyond_the_end_is_rejected(string query)
+    {
+        var topic = await PublishAsync("short", "one");
+        var rejected = await _api.GetAsync($"{topic}/messages?from=99{query}");
+        Assert.Equal((HttpStatusCode.Gone, 1), (rejected.Status, (int)rejected.Json["next"]!));
+        Assert.Equal("no-message", (await _api.PutAsync($"{topic}/readers/mailer", """{"next":99}""")).Code);
+        Assert.Equal("{}", (await _api.GetAsync(topic)).Json["readers"]!.ToJsonString());
+    }
+
+    [Fact]
+    public async Task Acknowledgments_and_checkpoints_take_a_cursor_of_the_current_topic_only()
+    {
+        var topic = await PublishAsync("acknowledged", "old");
+        var cursor = (string)(await _api.GetAsync($"{topic}/messages")).Json["cursor"]!;
+        Assert.Equal(HttpStatusCode.NoContent, (await AcknowledgeAsync()).Status);
+        Assert.Equal(HttpStatusCode.NoContent, (await CheckpointAsync()).Status);
+        var checkpoint = await _api.GetAsync($"{topic}/checkpoint");
+        Assert.Equal(("1", cursor), (checkpoint.Header("Ordo-Offset"), checkpoint.Header("Ordo-Cursor")));
+
+        await RecreateAsync(topic);
+        Assert.Equal("unknown-topic", (await AcknowledgeAsync()).Code);
+        Assert.Equal("unknown-topic", (await CheckpointAsync()).Code);
+
+        Task<Answer> AcknowledgeAsync() => _api.PutAsync($"{topic}/readers/mailer", $$"""{"next":"{{cursor}}"}""");
+        Task<Answer> CheckpointAsync() => _api.SendAsync("PUT", $"{topic}/checkpoint?offset={cursor}", "state");
+    }
+
+    private async Task<string> PublishAsync(string name, string message)
+    {
+        await _api.SendAsync("POST", $"/v1/topics/{name}/messages", message, "text/plain");
+        return $"/v1/topics/{name}";
+    }
+
+    /// <summary>Makes the new topic longer than the old one, so that only its ID gives it away.</summary>
+    private async Task RecreateAsync(string topic)
+    {
+        await _api.DeleteAsync(topic);
+        await _api.SendAsync("POST", $"{topic}/messages?lines=true", "new 1\nnew 2\nnew 3", "text/plain");
+    }
+}
